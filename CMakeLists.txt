@@ -11,9 +11,8 @@ include(cmake/tercet.cmake)
 enable_testing()
 option(TERCET_TESTS "build tests and benchmarks" ON)
 
-# Layers in dependency order: a directory may link only those listed before it (LAYERS in tools/lint/lint.py).
-foreach(layer lib/base lib/sigv4 lib/crypto lib/core lib/emit lib/env lib/objstore lib/rootkey lib/webid lib/engine proto lib/iam lib/tracing lib/traffic lib/rpc lib/schema lib/stream lib/global lib/transfer lib/scrub lib/restore lib/catalog lib/identity lib/daemon lib/route lib/availability lib/apiclient lib/trigger lib/admin lib/status lib/recovery services cli tools)
-    tc_add_children(${layer})
+foreach(folder proto lib services cli tools)
+    tc_add_children(${folder})
 endforeach()
 include(cmake/package.cmake)
 if(TERCET_TESTS)

@@ -17,7 +17,7 @@ if(TERCET_SANITIZE)
     add_link_options(-fsanitize=${TERCET_SANITIZE})
 endif()
 add_compile_options(-fstack-protector-strong)
-include_directories(${PROJECT_SOURCE_DIR}/lib)
+include_directories(${PROJECT_SOURCE_DIR}/lib ${PROJECT_SOURCE_DIR}/services)
 
 # tc_add_children(folder): every folder below that has a CMakeLists.txt of its own, in name order;
 # the folder itself first.

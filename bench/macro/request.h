@@ -3,7 +3,7 @@
 #define TC_BENCH_MACRO_REQUEST_H
 
 #include "base/buf.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 enum request_op {
     REQUEST_GET,

@@ -1,9 +1,9 @@
 /* `tercet access explain`: has a router authorize a request without executing it. */
-#include "apiclient/client.h"
 #include "cli/commands.h"
 #include "cli/common/printable.h"
 #include "cli/transfer/endpoint.h"
 #include "explanation.h"
+#include "http/apiclient/client.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,7 +1,5 @@
 /* `tercet archive`: the size, lag and earliest restore point of each table's archive, and when
  * each backup was last verified. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "archive_backups.h"
 #include "archive_copy.h"
 #include "base/map.h"
@@ -10,7 +8,9 @@
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "proto/scrubber.pb-c.h"
 #include "rpc/unary.h"
 

@@ -1,7 +1,7 @@
 #include "archive_backups.h"
 
-#include "admin/clock.h"
-#include "emit/emit.h"
+#include "cluster/admin/clock.h"
+#include "cluster/emit/emit.h"
 #include "proto/bytes.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/backup.h"

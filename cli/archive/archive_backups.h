@@ -4,7 +4,7 @@
 #ifndef TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
 #define TC_CLI_ARCHIVE_ARCHIVE_BACKUPS_H
 
-#include "admin/records.h"
+#include "cluster/admin/records.h"
 
 /* A backup, or the recovery window of a table. The strings are borrowed from the arena of the
  * `struct records` that they were read from. */

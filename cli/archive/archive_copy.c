@@ -4,9 +4,9 @@
 #include "cli/common/progress.h"
 #include "cli/common/root_key.h"
 #include "objstore/encrypted/manage.h"
-#include "recovery/offline_node.h"
-#include "recovery/restore_time.h"
 #include "restore/copy/copy.h"
+#include "restore/recovery/offline_node.h"
+#include "restore/recovery/restore_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* `tercet scrub`: compare the replicas of every group with each other and with the archive. */
-#include "admin/cluster.h"
 #include "cli/commands.h"
-#include "emit/emit.h"
+#include "cluster/admin/cluster.h"
+#include "cluster/emit/emit.h"
 #include "proto/bytes.h"
-#include "recovery/recover_plan.h"
+#include "restore/recovery/recover_plan.h"
 #include "scrub_wait.h"
 
 #include <inttypes.h>

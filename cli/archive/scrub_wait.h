@@ -2,7 +2,7 @@
 #ifndef TC_CLI_ARCHIVE_SCRUB_WAIT_H
 #define TC_CLI_ARCHIVE_SCRUB_WAIT_H
 
-#include "admin/cluster.h"
+#include "cluster/admin/cluster.h"
 #include "proto/scrubber.pb-c.h"
 
 /* Scrub one group, or all groups if `group_id` is 0, and append the encoded response.

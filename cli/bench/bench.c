@@ -1,11 +1,11 @@
 /* `tercet bench`: measure throughput and latency with the YCSB core workloads. */
 #include "bench.h"
 
-#include "admin/clock.h"
 #include "base/assert.h"
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
 #include "cli/transfer/table_info.h"
+#include "cluster/admin/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

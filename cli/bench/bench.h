@@ -2,10 +2,10 @@
 #ifndef TC_CLI_BENCH_BENCH_H
 #define TC_CLI_BENCH_BENCH_H
 
-#include "apiclient/connection.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/prng.h"
+#include "http/apiclient/connection.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #include "bench.h"
 
 #include "base/assert.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 #include <curl/curl.h>
 #include <math.h>

@@ -2,7 +2,7 @@
 #ifndef TC_CLI_COMMON_ARCHIVE_URL_H
 #define TC_CLI_COMMON_ARCHIVE_URL_H
 
-#include "status/status.h"
+#include "cluster/status/status.h"
 
 bool archive_is_used_by(const char *role);
 /* Return "" if the cluster has no archive, and NULL if that is unknown. */

@@ -3,9 +3,9 @@
 #ifndef TC_CLI_COMMON_CONNECT_H
 #define TC_CLI_COMMON_CONNECT_H
 
-#include "admin/cluster.h"
 #include "cli/local/layout.h"
 #include "cli/options.h"
+#include "cluster/admin/cluster.h"
 #include "command.h"
 
 #define CLUSTER_MACHINE_CONFIG "/etc/tercet/tercet.conf"

@@ -1,6 +1,6 @@
 #include "files.h"
 
-#include "admin/directory.h"
+#include "cluster/admin/directory.h"
 
 #include <errno.h>
 #include <fcntl.h>

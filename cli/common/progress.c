@@ -1,6 +1,6 @@
 #include "progress.h"
 
-#include "admin/clock.h"
+#include "cluster/admin/clock.h"
 
 #include <stdio.h>
 #include <string.h>

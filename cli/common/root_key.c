@@ -2,8 +2,8 @@
 
 #include "cli/local/layout.h"
 #include "connect.h"
+#include "daemon/key_providers/rootkey.h"
 #include "files.h"
-#include "rootkey/rootkey.h"
 
 #include <errno.h>
 #include <fcntl.h>

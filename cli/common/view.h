@@ -2,7 +2,7 @@
 #ifndef TC_CLI_COMMON_VIEW_H
 #define TC_CLI_COMMON_VIEW_H
 
-#include "admin/records.h"
+#include "cluster/admin/records.h"
 
 struct view {
     struct cluster *cluster;

@@ -1,14 +1,14 @@
 #include "change.h"
 
-#include "admin/clock.h"
 #include "base/minmax.h"
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "cli/common/progress.h"
+#include "cluster/admin/clock.h"
 #include "env/posix/posix.h"
-#include "identity/admin/admin.h"
-#include "identity/registry/registry.h"
-#include "identity/sts/token.h"
+#include "iam/admin/admin.h"
+#include "iam/registry/registry.h"
+#include "iam/sts/token.h"
 
 #include <inttypes.h>
 

@@ -1,13 +1,13 @@
 /* `tercet encryption`: arguments, and the subcommands that need no cluster. */
-#include "admin/clock.h"
 #include "change.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "cli/common/root_key.h"
+#include "cluster/admin/clock.h"
+#include "daemon/key_providers/rootkey.h"
 #include "report.h"
-#include "rootkey/rootkey.h"
 
 static struct {
     const char *root_key, *archive;

@@ -1,7 +1,7 @@
 #include "report.h"
 
 #include "cli/common/printable.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 
 /* One key ring and the data that it encrypts. */
 struct row {

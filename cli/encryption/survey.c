@@ -4,9 +4,9 @@
 #include "cli/common/archive_url.h"
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
+#include "cluster/status/samples.h"
 #include "engine/archive/identity.h"
-#include "identity/admin/admin.h"
-#include "status/samples.h"
+#include "iam/admin/admin.h"
 
 #include <unistd.h>
 

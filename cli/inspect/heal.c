@@ -1,11 +1,11 @@
 /* `tercet heal`: groups with fewer than three storage replicas, and the progress of their
  * repair. */
-#include "admin/clock.h"
-#include "admin/groups.h"
-#include "admin/records.h"
-#include "admin/repair.h"
 #include "cli/commands.h"
-#include "emit/emit.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/admin/repair.h"
+#include "cluster/emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

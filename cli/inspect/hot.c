@@ -1,11 +1,11 @@
 /* `tercet hot`: partitions that are near their throughput limit, and their most accessed keys. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "core/heat/heat.h"
-#include "emit/emit.h"
 #include "hot_keys.h"
 #include "proto/bytes.h"
 

@@ -1,7 +1,7 @@
 #include "hot_keys.h"
 
-#include "admin/hot_keys.h"
-#include "emit/emit.h"
+#include "cluster/admin/hot_keys.h"
+#include "cluster/emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* `tercet nodes`: the state and contents of each storage node. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "core/clocks/clocks.h"
 #include "daemon/listen.h"
-#include "emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

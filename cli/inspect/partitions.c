@@ -1,9 +1,9 @@
 /* `tercet partitions`: every replica of every group, as its storage node reports it. */
-#include "admin/records.h"
 #include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "engine/system/census.h"
 
 #include <inttypes.h>

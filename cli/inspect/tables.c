@@ -1,10 +1,10 @@
 /* `tercet tables`: tables and their indexes, from the catalog and the reports of their leaders. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /* `tercet top`: the throughput of tables and nodes, from successive samples of each replica's
  * counters. */
-#include "admin/clock.h"
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/sort.h"
 #include "cli/commands.h"
-#include "emit/emit.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* `tercet transactions`: items that are locked by transactions, the oldest first. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "base/sort.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "proto/bytes.h"
 
 #include <inttypes.h>

@@ -22,9 +22,9 @@
 #ifndef TC_CLI_LOCAL_LAYOUT_H
 #define TC_CLI_LOCAL_LAYOUT_H
 
-#include "admin/directory.h"
 #include "base/buf.h"
 #include "base/err.h"
+#include "cluster/admin/directory.h"
 
 #define LAYOUT_NO_ROOT_KEY  "none"
 #define LAYOUT_DAEMONS_FILE "console-a/daemons" /* tells the console which daemons there are */

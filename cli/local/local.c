@@ -2,7 +2,7 @@
 #include "local.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "local_link.h"
 #include "local_lock.h"
 #include "local_regions.h"

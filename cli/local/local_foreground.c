@@ -1,6 +1,6 @@
 /* `tercet local up --foreground`: the process keeps running, as the first process of a container
  * must, and the daemons are its children. */
-#include "admin/clock.h"
+#include "cluster/admin/clock.h"
 #include "local.h"
 #include "process.h"
 

@@ -1,12 +1,12 @@
 /* `tercet region export` and `tercet region add` between all local regions. */
-#include "admin/clock.h"
 #include "cli/common/connect.h"
 #include "cli/region/region_view.h"
+#include "cluster/admin/clock.h"
+#include "cluster/status/region_health.h"
 #include "local_regions.h"
 #include "process.h"
 #include "proto/arena.h"
 #include "relay.h"
-#include "status/region_health.h"
 
 enum {
     TIMEOUT_MS = 100000,

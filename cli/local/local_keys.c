@@ -1,7 +1,7 @@
 #include "local_keys.h"
 
 #include "cli/common/files.h"
-#include "sigv4/key_list.h"
+#include "http/sigv4/key_list.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #ifndef TC_CLI_LOCAL_LOCAL_KEYS_H
 #define TC_CLI_LOCAL_LOCAL_KEYS_H
 
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 struct local_key {
     char id[SIGV4_KEY_ID_BYTES_MAX + 1];

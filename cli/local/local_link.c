@@ -1,7 +1,7 @@
 #include "local_link.h"
 
-#include "admin/clock.h"
-#include "emit/emit.h"
+#include "cluster/admin/clock.h"
+#include "cluster/emit/emit.h"
 #include "process.h"
 #include "relay.h"
 

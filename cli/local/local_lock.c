@@ -1,6 +1,6 @@
 #include "local_lock.h"
 
-#include "admin/clock.h"
+#include "cluster/admin/clock.h"
 #include "env/posix/posix.h"
 #include "process.h"
 

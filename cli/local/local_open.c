@@ -1,5 +1,5 @@
 /* Finding and locking a local cluster, and applying the options to its layout. */
-#include "admin/clock.h"
+#include "cluster/admin/clock.h"
 #include "env/posix/posix.h"
 #include "local.h"
 #include "local_lock.h"

@@ -1,5 +1,5 @@
 /* Stopping a local cluster, and deleting one. */
-#include "admin/directory.h"
+#include "cluster/admin/directory.h"
 #include "local.h"
 #include "process.h"
 

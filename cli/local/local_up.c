@@ -1,7 +1,7 @@
 /* Starting a local cluster. */
-#include "admin/clock.h"
-#include "admin/directory.h"
 #include "cli/common/files.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/directory.h"
 #include "local.h"
 #include "local_keys.h"
 #include "local_link.h"

@@ -1,10 +1,10 @@
 #include "process.h"
 
-#include "admin/clock.h"
 #include "base/assert.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
+#include "cluster/admin/clock.h"
 #include "local_keys.h"
 
 #include <arpa/inet.h>

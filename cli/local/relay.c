@@ -1,8 +1,8 @@
 #include "relay.h"
 
-#include "admin/clock.h"
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "cluster/admin/clock.h"
 #include "process.h"
 
 #include <errno.h>

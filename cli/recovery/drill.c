@@ -1,18 +1,18 @@
 /* A child process does the work, so that this one can clean up however the work ends. */
 #include "drill.h"
 
-#include "admin/clock.h"
 #include "cli/common/connect.h"
 #include "cli/common/progress.h"
 #include "cli/common/root_key.h"
 #include "cli/local/local.h"
 #include "cli/local/process.h"
 #include "cli/transfer/interrupt.h"
+#include "cluster/admin/clock.h"
 #include "drill_cluster.h"
 #include "objstore/encrypted/manage.h"
 #include "print_message.h"
-#include "recovery/restore_undo.h"
 #include "restore/copy/copy.h"
+#include "restore/recovery/restore_undo.h"
 
 #include <errno.h>
 #include <inttypes.h>

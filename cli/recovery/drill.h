@@ -3,7 +3,7 @@
 #ifndef TC_CLI_RECOVERY_DRILL_H
 #define TC_CLI_RECOVERY_DRILL_H
 
-#include "recovery/restore_cluster.h"
+#include "restore/recovery/restore_cluster.h"
 #include "restore_place.h"
 
 struct drill_options {

@@ -1,12 +1,12 @@
 #include "drill_cluster.h"
 
-#include "admin/clock.h"
-#include "admin/groups.h"
 #include "cli/archive/scrub_wait.h"
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/common/root_key.h"
 #include "cli/local/process.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/groups.h"
 #include "schema/backup.h"
 #include "scrub/run/run.h"
 

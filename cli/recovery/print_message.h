@@ -1,4 +1,4 @@
-/* Print the messages of lib/recovery on standard error. */
+/* Print the messages of lib/restore/recovery on standard error. */
 #ifndef TC_CLI_RECOVERY_PRINT_MESSAGE_H
 #define TC_CLI_RECOVERY_PRINT_MESSAGE_H
 

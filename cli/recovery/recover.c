@@ -1,18 +1,18 @@
-/* `tercet recover`: options and output. lib/recovery plans and performs the recovery. */
+/* `tercet recover`: options and output. lib/restore/recovery plans and performs the recovery. */
 #include "base/minmax.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "engine/system/system.h"
 #include "print_message.h"
 #include "recover_into.h"
 #include "recover_print.h"
 #include "recover_transactions.h"
-#include "recovery/recover_apply.h"
-#include "recovery/recover_plan.h"
-#include "recovery/reporter.h"
-#include "recovery/restore_time.h"
+#include "restore/recovery/recover_apply.h"
+#include "restore/recovery/recover_plan.h"
+#include "restore/recovery/reporter.h"
+#include "restore/recovery/restore_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,11 +7,11 @@
 #include "cli/local/process.h"
 #include "engine/archive/tails.h"
 #include "env/fs.h"
-#include "recovery/offline_node.h"
-#include "recovery/reporter.h"
-#include "recovery/restore_point.h"
-#include "recovery/restore_proof.h"
-#include "recovery/restore_time.h"
+#include "restore/recovery/offline_node.h"
+#include "restore/recovery/reporter.h"
+#include "restore/recovery/restore_point.h"
+#include "restore/recovery/restore_proof.h"
+#include "restore/recovery/restore_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #define TC_CLI_RECOVERY_RECOVER_INTO_H
 
 #include "cli/common/command.h"
-#include "recovery/reporter.h"
+#include "restore/recovery/reporter.h"
 
 struct recover_into_options {
     const char *node;

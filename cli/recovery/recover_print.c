@@ -1,8 +1,8 @@
 #include "recover_print.h"
 
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "engine/system/system.h"
-#include "recovery/restore_time.h"
+#include "restore/recovery/restore_time.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef TC_CLI_RECOVERY_RECOVER_PRINT_H
 #define TC_CLI_RECOVERY_RECOVER_PRINT_H
 
-#include "recovery/recover_apply.h"
+#include "restore/recovery/recover_apply.h"
 
 enum {
     RECOVER_PLAN_ID_BYTES = 20,

@@ -4,11 +4,11 @@
 #include "cli/common/archive_url.h"
 #include "cli/common/root_key.h"
 #include "cli/status/status.h"
+#include "cluster/emit/emit.h"
 #include "core/key/key.h"
-#include "emit/emit.h"
-#include "recovery/offline_node.h"
-#include "recovery/recover_torn.h"
-#include "recovery/restore_time.h"
+#include "restore/recovery/offline_node.h"
+#include "restore/recovery/recover_torn.h"
+#include "restore/recovery/restore_time.h"
 #include "schema/keys.h"
 
 #include <inttypes.h>

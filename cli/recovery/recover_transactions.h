@@ -2,8 +2,8 @@
 #ifndef TC_CLI_RECOVERY_RECOVER_TRANSACTIONS_H
 #define TC_CLI_RECOVERY_RECOVER_TRANSACTIONS_H
 
-#include "admin/cluster.h"
-#include "recovery/recover_pending.h"
+#include "cluster/admin/cluster.h"
+#include "restore/recovery/recover_pending.h"
 
 struct recover_transactions_options {
     uint64_t since_ms;

@@ -1,7 +1,7 @@
 #include "restore_intake.h"
 
-#include "archiver/intake/intake.h"
-#include "recovery/restore_timeline.h"
+#include "engine/intake/intake.h"
+#include "restore/recovery/restore_timeline.h"
 
 tc_err restore_timeline_archive(struct tc_slice object, struct intake *in, struct tc_buf *why) {
     struct tc_buf scratch = {0};

@@ -7,9 +7,9 @@
 
 struct intake;
 
-/* Archive a segment built by recovery/restore_timeline.h. The call is idempotent. On failure, `why`
- * receives the error message.
- * Errors: those of intake_handle_offer, or TC_ECORRUPT if the archive rejects the segment. */
+/* Archive a segment built by restore/recovery/restore_timeline.h. The call is idempotent. On
+ * failure, `why` receives the error message. Errors: those of intake_handle_offer, or TC_ECORRUPT
+ * if the archive rejects the segment. */
 TC_MUST_USE tc_err restore_timeline_archive(struct tc_slice object, struct intake *in,
                                             struct tc_buf *why);
 

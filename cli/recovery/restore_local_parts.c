@@ -2,8 +2,8 @@
 
 #include "cli/local/process.h"
 #include "print_message.h"
-#include "recovery/restore_cluster.h"
-#include "recovery/restore_parts.h"
+#include "restore/recovery/restore_cluster.h"
+#include "restore/recovery/restore_parts.h"
 
 #include <errno.h>
 #include <sys/eventfd.h>

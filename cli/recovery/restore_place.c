@@ -1,16 +1,16 @@
 #include "restore_place.h"
 
-#include "admin/cluster.h"
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/common/root_key.h"
 #include "cli/local/local.h"
 #include "cli/local/local_lock.h"
 #include "cli/local/local_root_key.h"
+#include "cluster/admin/cluster.h"
 #include "daemon/daemon.h"
 #include "engine/store/store_import.h"
 #include "env/posix/posix.h"
-#include "recovery/restore_state.h"
+#include "restore/recovery/restore_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #define TC_CLI_RECOVERY_RESTORE_PLACE_H
 
 #include "cli/local/layout.h"
-#include "recovery/offline_node.h"
+#include "restore/recovery/offline_node.h"
 
 #include <stdbool.h>
 #include <stdio.h>

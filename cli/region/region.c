@@ -3,7 +3,7 @@
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/region/region_health_print.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "proto/arena.h"
 #include "region_file.h"
 #include "region_repair.h"

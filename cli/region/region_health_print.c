@@ -1,7 +1,7 @@
 /* The state of replication as text and as JSON. Problems may quote other regions. */
 #include "cli/region/region_health_print.h"
 #include "cli/common/printable.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 #ifndef TC_CLI_REGION_REGION_HEALTH_PRINT_H
 #define TC_CLI_REGION_REGION_HEALTH_PRINT_H
 
-#include "status/region_health.h"
+#include "cluster/status/region_health.h"
 
 /* Print the regions and at most `tables_max` tables, starting with those that need attention. */
 void region_health_print(const Tercet__Pb__ReplicatorStatus *s, size_t tables_max);

@@ -2,10 +2,10 @@
 
 #include "cli/common/hex.h"
 #include "cli/common/printable.h"
+#include "cluster/emit/emit.h"
 #include "core/global/group.h"
 #include "core/json/json_item.h"
 #include "core/key/key.h"
-#include "emit/emit.h"
 #include "proto/bytes.h"
 #include "schema/members.h"
 

@@ -1,10 +1,10 @@
 #include "region_view.h"
 
 #include "cli/common/printable.h"
+#include "cluster/status/region_health.h"
 #include "proto/arena.h"
 #include "region_file.h"
 #include "schema/members.h"
-#include "status/region_health.h"
 
 #include <stdarg.h>
 

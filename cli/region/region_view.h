@@ -3,8 +3,8 @@
 #ifndef TC_CLI_REGION_REGION_VIEW_H
 #define TC_CLI_REGION_REGION_VIEW_H
 
-#include "catalog/replicator.h"
 #include "cli/common/view.h"
+#include "cluster/catalog/replicator.h"
 
 struct region_peer {
     Tercet__Pb__RegionRecord *record; /* has only its name if the stored one is damaged */

@@ -1,10 +1,10 @@
 /* `tercet drain`: mark a storage node, so that autoadmin moves all its replicas elsewhere. */
-#include "admin/clock.h"
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 
 #include <stdio.h>
 

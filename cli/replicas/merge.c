@@ -1,9 +1,9 @@
 /* `tercet merge`: merge two adjacent groups of a table. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "base/slice.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
 #include "operations.h"
 #include "proto/bytes.h"
 

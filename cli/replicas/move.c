@@ -1,11 +1,11 @@
 /* `tercet move` moves a replica to another node, and `tercet transfer` moves a group's
  * leadership. */
-#include "admin/clock.h"
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 

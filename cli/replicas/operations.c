@@ -1,14 +1,14 @@
 /* `tercet operations`, and the submission of requests for `tercet split` and `tercet merge`. */
 #include "operations.h"
 
-#include "admin/clock.h"
-#include "admin/groups.h"
-#include "admin/records.h"
-#include "catalog/reshape.h"
 #include "cli/commands.h"
 #include "cli/common/view.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/catalog/reshape.h"
+#include "cluster/emit/emit.h"
 #include "core/reshape/reshape.h"
-#include "emit/emit.h"
 #include "env/posix/posix.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #ifndef TC_CLI_REPLICAS_OPERATIONS_H
 #define TC_CLI_REPLICAS_OPERATIONS_H
 
-#include "catalog/catalog.h"
+#include "cluster/catalog/catalog.h"
 #include "proto/system.pb-c.h"
 
 /* Store the split or merge request in the catalog. If `wait` is set, print each step until the new

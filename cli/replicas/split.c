@@ -1,11 +1,11 @@
 /* `tercet split`: split a group at a given key, or in the middle of its hash range. */
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "base/reader.h"
-#include "catalog/reshape.h"
 #include "cli/commands.h"
 #include "cli/common/hex.h"
 #include "cli/common/view.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/catalog/reshape.h"
 #include "operations.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 /* `tercet init`: create or change the plan of a cluster, and write the files of its machines. */
-#include "admin/directory.h"
 #include "cli/commands.h"
 #include "cli/common/files.h"
 #include "cli/region/region_name.h"
+#include "cluster/admin/directory.h"
 #include "init_root_key.h"
 #include "init_steps.h"
 #include "objstore/credentials.h"

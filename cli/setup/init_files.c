@@ -1,8 +1,8 @@
 #include "init_files.h"
 
-#include "admin/directory.h"
 #include "certificates.h"
 #include "cli/common/files.h"
+#include "cluster/admin/directory.h"
 #include "init_config.h"
 #include "init_root_key.h"
 

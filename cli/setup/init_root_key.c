@@ -1,9 +1,9 @@
 #include "init_root_key.h"
 
-#include "admin/directory.h"
 #include "cli/common/files.h"
 #include "cli/common/root_key.h"
-#include "rootkey/rootkey.h"
+#include "cluster/admin/directory.h"
+#include "daemon/key_providers/rootkey.h"
 
 #include <stdio.h>
 

@@ -2,12 +2,12 @@
  *
  * The files of the last call are kept in .installed. A file that differs from its copy there was
  * edited on the machine, and such edits are kept. */
-#include "admin/directory.h"
 #include "cli/commands.h"
 #include "cli/common/config_text.h"
 #include "cli/common/files.h"
+#include "cluster/admin/directory.h"
+#include "daemon/key_providers/rootkey.h"
 #include "install_changes.h"
-#include "rootkey/rootkey.h"
 
 #include <dirent.h>
 #include <errno.h>

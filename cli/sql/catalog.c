@@ -1,7 +1,7 @@
 #include "catalog.h"
 
 #include "result.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 static const struct {
     const char *member, *kind;

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "render.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 

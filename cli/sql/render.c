@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/utf8.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 #include <wchar.h>
 

@@ -1,7 +1,7 @@
 #include "result.h"
 
 #include "grid.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>

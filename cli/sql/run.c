@@ -4,8 +4,8 @@
 #include "env/posix/posix.h"
 #include "explain.h"
 #include "result.h"
+#include "stream/trigger/json.h"
 #include "transaction.h"
-#include "trigger/json.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "session.h"
 
+#include "stream/trigger/json.h"
 #include "terminal.h"
-#include "trigger/json.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #ifndef TC_CLI_SQL_SESSION_H
 #define TC_CLI_SQL_SESSION_H
 
-#include "apiclient/client.h"
+#include "http/apiclient/client.h"
 #include "render.h"
 
 struct sql_transaction {

@@ -2,7 +2,7 @@
 
 #include "result.h"
 #include "split.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 #include <sys/random.h>

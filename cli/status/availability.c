@@ -1,12 +1,12 @@
 /* `tercet availability`: the share of successful requests by table, from the archive. */
-#include "admin/cluster.h"
-#include "availability/tally/tally.h"
 #include "base/sort.h"
 #include "cli/commands.h"
-#include "emit/emit.h"
+#include "cluster/admin/cluster.h"
+#include "cluster/emit/emit.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
+#include "telemetry/availability/tally/tally.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* `tercet health [ADMIN_PORT]`: a health check that needs no curl in the image. */
-#include "admin/clock.h"
-#include "admin/cluster.h"
 #include "cli/commands.h"
 #include "cli/common/config_text.h"
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/local/process.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>

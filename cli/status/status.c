@@ -1,9 +1,9 @@
 /* `tercet status`: whether the cluster is healthy, and what to do next if it is not. */
 #include "status.h"
-#include "admin/clock.h"
-#include "admin/cluster.h"
 #include "cli/commands.h"
-#include "recovery/recover_pending.h"
+#include "cluster/admin/clock.h"
+#include "cluster/admin/cluster.h"
+#include "restore/recovery/recover_pending.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,9 @@
-/* The parts of `tercet status` that belong to the command line. The checks are in lib/status. */
+/* The parts of `tercet status` that belong to the command line. The checks are in
+ * lib/cluster/status. */
 #ifndef TC_CLI_STATUS_STATUS_H
 #define TC_CLI_STATUS_STATUS_H
 
-#include "status/summary.h"
+#include "cluster/status/summary.h"
 
 struct cluster;
 

@@ -1,8 +1,8 @@
 #include "status.h"
 
-#include "admin/cluster.h"
 #include "cli/common/files.h"
 #include "cli/local/local.h"
+#include "cluster/admin/cluster.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "status.h"
 
 #include "cli/region/region_health_print.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,12 +1,12 @@
 /* `tercet streams tail`: print the records of a table's stream, through the public API. */
-#include "admin/clock.h"
-#include "apiclient/client.h"
 #include "base/map.h"
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
+#include "cluster/admin/clock.h"
 #include "env/posix/posix.h"
-#include "trigger/consumer.h"
-#include "trigger/json.h"
+#include "http/apiclient/client.h"
+#include "stream/trigger/consumer.h"
+#include "stream/trigger/json.h"
 
 enum {
     POLL_MS = 250,

@@ -2,9 +2,9 @@
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/view.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "schema/capture.h"
-#include "trigger/definition.h"
+#include "stream/trigger/definition.h"
 #include "trigger_create.h"
 
 enum {

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "trigger_store.h"
 
 #include <errno.h>

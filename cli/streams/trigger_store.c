@@ -1,13 +1,13 @@
 #include "trigger_store.h"
 
-#include "admin/clock.h"
 #include "base/minmax.h"
 #include "cli/common/root_key.h"
-#include "identity/admin/admin.h"
+#include "cluster/admin/clock.h"
+#include "iam/admin/admin.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "schema/capture.h"
-#include "trigger/secrets.h"
+#include "stream/trigger/secrets.h"
 
 #include <stdarg.h>
 #include <stdio.h>

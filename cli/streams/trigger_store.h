@@ -3,7 +3,7 @@
 #define TC_CLI_STREAMS_TRIGGER_STORE_H
 
 #include "cli/common/view.h"
-#include "trigger/definition.h"
+#include "stream/trigger/definition.h"
 
 struct trigger_request {
     const char *name;

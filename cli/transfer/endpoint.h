@@ -2,8 +2,8 @@
 #ifndef TC_CLI_TRANSFER_ENDPOINT_H
 #define TC_CLI_TRANSFER_ENDPOINT_H
 
-#include "apiclient/connection.h"
 #include "cli/common/command.h"
+#include "http/apiclient/connection.h"
 
 #define ENDPOINT_CREDENTIALS_HELP                                                                  \
     "Requests are signed with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or by default with "    \

@@ -1,9 +1,9 @@
 /* `tercet import`: the command and its options. */
 #include "import.h"
 
-#include "admin/clock.h"
 #include "base/hash.h"
 #include "cli/commands.h"
+#include "cluster/admin/clock.h"
 #include "endpoint.h"
 #include "env/posix/posix.h"
 #include "transfer/options.h"

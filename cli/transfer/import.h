@@ -2,8 +2,8 @@
 #ifndef TC_CLI_TRANSFER_IMPORT_H
 #define TC_CLI_TRANSFER_IMPORT_H
 
-#include "apiclient/client.h"
 #include "cli/common/progress.h"
+#include "http/apiclient/client.h"
 #include "table_info.h"
 #include "transfer/find.h"
 #include "transfer/rows.h"

@@ -4,9 +4,9 @@
  * It therefore finds the same repeated keys and partial scans as an uninterrupted import. */
 #include "import.h"
 
-#include "admin/clock.h"
 #include "base/assert.h"
 #include "cli/common/printable.h"
+#include "cluster/admin/clock.h"
 #include "core/key/key.h"
 #include "interrupt.h"
 

@@ -1,7 +1,7 @@
 #include "table_info.h"
 
-#include "admin/clock.h"
 #include "cli/common/printable.h"
+#include "cluster/admin/clock.h"
 #include "core/item/api_limits.h"
 #include "core/json/json.h"
 

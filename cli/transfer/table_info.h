@@ -2,8 +2,8 @@
 #ifndef TC_CLI_TRANSFER_TABLE_INFO_H
 #define TC_CLI_TRANSFER_TABLE_INFO_H
 
-#include "apiclient/client.h"
 #include "base/arena.h"
+#include "http/apiclient/client.h"
 #include "transfer/format/csv.h"
 
 enum {

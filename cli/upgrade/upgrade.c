@@ -1,14 +1,14 @@
 /* `tercet upgrade`: show versions and format levels, run a rolling upgrade, and finalize it. */
 #include "upgrade.h"
 
-#include "admin/cluster.h"
-#include "admin/groups.h"
-#include "admin/records.h"
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/view.h"
 #include "cli/local/local.h"
-#include "emit/emit.h"
+#include "cluster/admin/cluster.h"
+#include "cluster/admin/groups.h"
+#include "cluster/admin/records.h"
+#include "cluster/emit/emit.h"
 #include "engine/system/system.h"
 
 #include <stdio.h>

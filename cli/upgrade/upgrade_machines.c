@@ -1,8 +1,8 @@
 /* The upgrade target for the machines of `tercet init`. Packages are installed over ssh. Health
  * is also checked over ssh, because the admin ports listen only on localhost. */
-#include "admin/clock.h"
 #include "base/buf.h"
 #include "cli/setup/plan.h"
+#include "cluster/admin/clock.h"
 #include "upgrade.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* `tercet upgrade run`: upgrade one part of the cluster at a time, wait until it is healthy, and
  * watch it. If the cluster degrades, roll all parts back. */
-#include "admin/clock.h"
+#include "cluster/admin/clock.h"
 #include "upgrade.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
  *
  * struct crypto_root is the value of --root-key. Its first key wraps, together with any recovery
  * keys, and all its keys unwrap. A NULL `const struct crypto_root *` means that the program has no
- * root key. lib/rootkey implements the keys that need I/O.
+ * root key. lib/daemon/key_providers implements the keys that need I/O.
  *
  * Threads: any thread may use a root key. A call to a key service can block for seconds.
  */

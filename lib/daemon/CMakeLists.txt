@@ -42,8 +42,3 @@ file(CONFIGURE OUTPUT version.h CONTENT
 file(GLOB parts CONFIGURE_DEPENDS config/*.c metrics/*.c process/*.c)
 tc_library(daemon LINK env_posix base microhttpd Threads::Threads SOURCES ${parts})
 target_include_directories(daemon PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-add_subdirectory(archive)
-add_subdirectory(root_key)
-if(TARGET rpc)
-    add_subdirectory(rpc)
-endif()

@@ -1,3 +1,2 @@
 find_package(Threads REQUIRED)
 tc_library(objstore LINK sigv4 crypto core_json base curl expat Threads::Threads)
-add_subdirectory(encrypted)

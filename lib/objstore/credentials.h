@@ -19,7 +19,7 @@
 
 #include "env/clock.h"
 #include "env/fs.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 enum {
     OBJSTORE_TOKEN_BYTES_MAX = 4096,

@@ -5,11 +5,11 @@
 
 #include "base/assert.h"
 #include "base/prng.h"
+#include "http/sigv4/sigv4.h"
 #include "objstore/credentials.h"
 #include "objstore/objstore.h"
 #include "objstore/s3_xml.h"
 #include "objstore/terms.h"
-#include "sigv4/sigv4.h"
 
 enum {
     S3_NAME_BYTES_MAX = 256,

@@ -1,1 +1,1 @@
-tc_library(stream LINK schema engine_archive engine_system core_stream proto base)
+tc_library(stream LINK core_stream proto base)

@@ -1,2 +1,1 @@
-tc_daemon(tercet-archiver LINK archiver_intake objstore env_posix daemon daemon_archive daemon_root_key daemon_rpc rpc proto base)
-target_include_directories(tercet-archiver PRIVATE ${PROJECT_SOURCE_DIR}/services)
+tc_daemon(tercet-archiver LINK engine_intake objstore env_posix daemon daemon_archive daemon_root_key daemon_rpc rpc proto base)

@@ -9,12 +9,12 @@
 #ifndef TC_SERVICES_ARCHIVER_SHELL_OFFERS_H
 #define TC_SERVICES_ARCHIVER_SHELL_OFFERS_H
 
-#include "archiver/intake/intake.h"
 #include "archiver/metrics.h"
 #include "base/buf.h"
 #include "base/map.h"
 #include "daemon/log.h"
 #include "daemon/worker.h"
+#include "engine/intake/intake.h"
 #include "rpc/server.h"
 
 #include <pthread.h>

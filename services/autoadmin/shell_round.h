@@ -9,7 +9,7 @@
 #ifndef TC_SERVICES_AUTOADMIN_SHELL_ROUND_H
 #define TC_SERVICES_AUTOADMIN_SHELL_ROUND_H
 
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "core/plan/lease.h"
 #include "daemon/daemon.h"
 #include "daemon/rpc/daemon_rpc.h"

@@ -1,4 +1,3 @@
-#include "backup/jobs/jobs.h"
 #include "backup/options.h"
 #include "backup/shell_metrics.h"
 #include "daemon/archive/archive.h"
@@ -6,6 +5,7 @@
 #include "daemon/process/directory_lock.h"
 #include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "jobs/runner/jobs.h"
 
 struct backup {
     struct daemon daemon;

@@ -2,8 +2,8 @@
 #ifndef TC_SERVICES_BACKUP_SHELL_METRICS_H
 #define TC_SERVICES_BACKUP_SHELL_METRICS_H
 
-#include "backup/jobs/jobs.h"
 #include "backup/metrics.h"
+#include "jobs/runner/jobs.h"
 
 /* The runner's observer; `metrics` is a struct backup_metrics. */
 void backup_metrics_count(void *metrics, const struct jobs_event *event);

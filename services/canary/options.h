@@ -2,8 +2,8 @@
 #ifndef TC_SERVICES_CANARY_OPTIONS_H
 #define TC_SERVICES_CANARY_OPTIONS_H
 
-#include "availability/reporter/reporter.h"
 #include "daemon/options.h"
+#include "telemetry/availability/reporter/reporter.h"
 
 enum {
     CANARY_ROUTERS_MAX = 16,

@@ -3,8 +3,8 @@
 #include "base/assert.h"
 #include "base/period.h"
 #include "engine/system/system.h"
+#include "http/sigv4/sigv4.h"
 #include "shell_request.h"
-#include "sigv4/sigv4.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -16,10 +16,10 @@
 #ifndef TC_SERVICES_CANARY_SHELL_PROBE_H
 #define TC_SERVICES_CANARY_SHELL_PROBE_H
 
-#include "apiclient/connection.h"
 #include "base/arena.h"
 #include "daemon/log.h"
 #include "daemon/worker.h"
+#include "http/apiclient/connection.h"
 #include "metrics.h"
 #include "options.h"
 #include "pace.h"

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "core/json/json.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 #include <ctype.h>
 #include <curl/curl.h>

@@ -3,7 +3,7 @@
 #include "daemon/listen.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "guard/origin.h"
-#include "router/http/http_peer.h"
+#include "http/server/http_peer.h"
 #include "server/server.h"
 
 #include <curl/curl.h>

@@ -7,7 +7,7 @@
 #include "daemon/rpc/peers.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
-#include "identity/mirror/mirror.h"
+#include "iam/mirror/mirror.h"
 #include "memds/map/map.h"
 #include "memds/shell.h"
 #include "rpc/message.h"

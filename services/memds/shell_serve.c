@@ -4,7 +4,7 @@
 #include "proto/bytes.h"
 #include "proto/common.pb-c.h"
 #include "proto/memds.pb-c.h"
-#include "tracing/wire.h"
+#include "telemetry/tracing/wire.h"
 
 static bool is_from(const struct rpc_frames *frames, const char *daemon) {
     const struct rpc_identity *who = rpc_conn_identity(frames->conn);

@@ -1,3 +1,3 @@
 find_package(CURL REQUIRED)
-tc_daemon(tercet-replicator LINK replicator_rules global route router_admit router_streams catalog
+tc_daemon(tercet-replicator LINK replicator_rules global route cluster_admit cluster_streams catalog
     tracing rootkey apiclient env_posix daemon daemon_rpc rpc base CURL::libcurl)

@@ -1,4 +1,5 @@
-/* The threads of tercet-replicator, and the I/O that they give to the service (lib/global).
+/* The threads of tercet-replicator, and the I/O that they give to the service
+ * (services/replicator/global).
  *
  * RPC threads only post events. One thread, the loop, runs those and the timers. Workers serve the
  * requests that block, maintainers run global_maintain, and the poller runs global_poll. A thread
@@ -8,15 +9,15 @@
 #define TC_SERVICES_REPLICATOR_SHELL_H
 
 #include "base/assert.h"
-#include "catalog/shared.h"
+#include "cluster/catalog/shared.h"
+#include "daemon/key_providers/url.h"
 #include "daemon/queue.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "env/posix/posix.h"
-#include "global/service.h"
 #include "metrics.h"
 #include "options.h"
 #include "proto/arena.h"
-#include "rootkey/url.h"
+#include "replicator/global/service.h"
 #include "rpc/region.h"
 
 #define SHELL_REGION_METHOD "/tercet.Region/Call"

@@ -6,7 +6,7 @@
 #include "proto/checksum.h"
 #include "replicator/rules/rights.h"
 #include "rpc/server.h"
-#include "tracing/wire.h"
+#include "telemetry/tracing/wire.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -2,12 +2,12 @@
 #include "shell.h"
 
 #include "base/hash.h"
+#include "cluster/admit/admit.h"
+#include "cluster/route/route.h"
+#include "cluster/streams/streams_client.h"
 #include "core/quota/share.h"
 #include "proto/checksum.h"
 #include "proto/stream.pb-c.h"
-#include "route/route.h"
-#include "router/admit/admit.h"
-#include "router/streams/streams_client.h"
 #include "schema/capture.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Sends a management request that another region has forwarded to this region's router. */
 #include "shell.h"
 
-#include "apiclient/connection.h"
 #include "base/minmax.h"
+#include "http/apiclient/connection.h"
 #include "replicator/rules/forward.h"
 
 #include <curl/curl.h>

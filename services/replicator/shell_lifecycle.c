@@ -1,10 +1,10 @@
 /* Starts and stops the clients, servers and threads. */
 #include "shell.h"
 
-#include "catalog/replicator.h"
-#include "route/route.h"
-#include "router/admit/admit.h"
-#include "router/streams/streams_client.h"
+#include "cluster/admit/admit.h"
+#include "cluster/catalog/replicator.h"
+#include "cluster/route/route.h"
+#include "cluster/streams/streams_client.h"
 
 #include <stdio.h>
 

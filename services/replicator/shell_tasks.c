@@ -2,9 +2,9 @@
 #include "shell.h"
 
 #include "base/minmax.h"
+#include "cluster/route/route.h"
 #include "daemon/rpc/certificate.h"
 #include "proto/storage.pb-c.h"
-#include "route/route.h"
 
 #include <stdarg.h>
 #include <stdio.h>

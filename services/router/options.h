@@ -2,8 +2,8 @@
 #ifndef TC_SERVICES_ROUTER_OPTIONS_H
 #define TC_SERVICES_ROUTER_OPTIONS_H
 
-#include "availability/reporter/reporter.h"
 #include "daemon/options.h"
+#include "telemetry/availability/reporter/reporter.h"
 
 #define ROUTER_OPTIONS(X)                                                                          \
     X(ADDRS, http_listen, "127.0.0.1:8000", 1, 1, "host:port",                                     \

@@ -1,7 +1,7 @@
 #include "shell_availability.h"
 
-#include "router/api/api_arn.h"
 #include "router/exec/exec_traffic.h"
+#include "schema/arn.h"
 
 static struct tc_slice table_of_action(const struct api_transact_action *a) {
     const struct api_write_item *write = a->put      ? a->put

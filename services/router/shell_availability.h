@@ -3,9 +3,9 @@
 #ifndef TC_SERVICES_ROUTER_SHELL_AVAILABILITY_H
 #define TC_SERVICES_ROUTER_SHELL_AVAILABILITY_H
 
-#include "availability/reporter/reporter.h"
 #include "metrics.h"
 #include "router/exec/exec.h"
+#include "telemetry/availability/reporter/reporter.h"
 
 /* A batch or a transaction counts once for each of its tables. This function is thread-safe.
  * `reporter` may be NULL. */

@@ -1,7 +1,7 @@
 #include "shell_credentials.h"
 
 #include "base/assert.h"
-#include "sigv4/key_list.h"
+#include "http/sigv4/key_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -12,8 +12,8 @@
 #ifndef TC_SERVICES_ROUTER_SERVING_H
 #define TC_SERVICES_ROUTER_SERVING_H
 
+#include "cluster/route/route.h"
 #include "daemon/worker.h"
-#include "route/route.h"
 
 enum {
     SERVING_WINDOW_MS = 5000,

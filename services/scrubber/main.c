@@ -1,4 +1,3 @@
-#include "availability/tally/tally.h"
 #include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
@@ -10,6 +9,7 @@
 #include "scrubber/shell_recorder.h"
 #include "scrubber/shell_run.h"
 #include "scrubber/shell_share.h"
+#include "telemetry/availability/tally/tally.h"
 
 struct scrubber {
     struct daemon daemon;

@@ -1,7 +1,7 @@
 #include "scrubber/shell_availability.h"
 
-#include "availability/archive/archive.h"
 #include "base/assert.h"
+#include "telemetry/availability/archive/archive.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* Stores the availability reports of routers and canaries in the archive, and reads them for
- * `tercet availability` (lib/availability/archive/archive.h).
+ * `tercet availability` (lib/telemetry/availability/archive/archive.h).
  *
  * Threads: the RPC methods only queue requests. A worker thread accesses the archive.
  */

@@ -2,7 +2,7 @@
 #ifndef TC_SERVICES_SCRUBBER_SHELL_JOBS_H
 #define TC_SERVICES_SCRUBBER_SHELL_JOBS_H
 
-#include "backup/jobs/jobs.h"
+#include "jobs/runner/jobs.h"
 #include "scrubber/shell_run.h"
 
 struct fallback {

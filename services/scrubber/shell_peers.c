@@ -1,7 +1,7 @@
 #include "scrubber/shell_peers.h"
 
+#include "core/global/version.h"
 #include "daemon/worker.h"
-#include "global/service.h"
 #include "proto/arena.h"
 #include "schema/members.h"
 #include "scrubber/shell_work.h"

@@ -4,7 +4,7 @@
 #ifndef TC_SERVICES_SCRUBBER_SHELL_PEERS_H
 #define TC_SERVICES_SCRUBBER_SHELL_PEERS_H
 
-#include "catalog/replicator.h"
+#include "cluster/catalog/replicator.h"
 #include "scrub/regions/session.h"
 
 /* A zeroed struct is ready for use. */

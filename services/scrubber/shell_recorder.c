@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"

@@ -1,7 +1,7 @@
 #include "scrubber/shell_records.h"
 
 #include "base/assert.h"
-#include "catalog/reshape.h"
+#include "cluster/catalog/reshape.h"
 #include "daemon/worker.h"
 #include "proto/common.pb-c.h"
 #include "proto/system.pb-c.h"

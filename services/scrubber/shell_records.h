@@ -8,7 +8,7 @@
 #define TC_SERVICES_SCRUBBER_SHELL_RECORDS_H
 
 #include "base/map.h"
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "proto/storage.pb-c.h"
 #include "restore/plan/pins.h"
 #include "scrubber/retention/retention.h"

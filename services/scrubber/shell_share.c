@@ -1,10 +1,10 @@
 #include "scrubber/shell_share.h"
 
 #include "base/assert.h"
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "daemon/rpc/stop_token.h"
 #include "env/posix/posix.h"
-#include "scrub/share/share.h"
+#include "scrubber/share/share.h"
 
 #include <stdlib.h>
 

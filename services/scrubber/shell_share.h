@@ -1,5 +1,5 @@
 /* Keeps this scrubber registered in the system tables, and tells the other threads which work is
- * theirs (lib/scrub/share/share.h).
+ * theirs (services/scrubber/share/share.h).
  *
  * A scrubber registers only while it can write to the cluster's archive and to its scratch
  * files. Otherwise its peers take over, while it keeps trying its own groups. Below format level 3

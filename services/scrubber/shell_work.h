@@ -6,7 +6,7 @@
 #ifndef TC_SERVICES_SCRUBBER_SHELL_WORK_H
 #define TC_SERVICES_SCRUBBER_SHELL_WORK_H
 
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "daemon/rpc/stop_token.h"
 #include "engine/archive/timeline.h"
 #include "env/posix/posix.h"

@@ -6,8 +6,8 @@
  * is divided again.
  */
 #include "base/assert.h"
+#include "cluster/route/route.h"
 #include "proto/bytes.h"
-#include "route/route.h"
 #include "shell.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* Streams to memds and archivers, and unary calls to other storage nodes. */
 #include "base/assert.h"
-#include "route/route.h"
+#include "cluster/route/route.h"
 #include "shell.h"
 
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Transaction requests from one group's leader to another's: querying a transaction's outcome, and
  * resolving its locks. The response arrives on an RPC thread and is posted to the store thread. */
 #include "base/assert.h"
+#include "cluster/route/route.h"
 #include "proto/bytes.h"
-#include "route/route.h"
 #include "shell.h"
 
 #include <stdlib.h>

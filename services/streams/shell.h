@@ -1,4 +1,5 @@
-/* The threads of tercet-streams, and the I/O that they give to the stream service (lib/stream).
+/* The threads of tercet-streams, and the I/O that they give to the stream service
+ * (services/streams/serve).
  *
  * Workers serve requests, checkers run stream_maintain, and one thread runs stream_discover. A
  * thread holds shell.lock except while it waits or does I/O. Unless noted, the lock guards every
@@ -6,7 +7,7 @@
 #ifndef TC_SERVICES_STREAMS_SHELL_H
 #define TC_SERVICES_STREAMS_SHELL_H
 
-#include "catalog/shared.h"
+#include "cluster/catalog/shared.h"
 #include "daemon/archive/archive.h"
 #include "daemon/queue.h"
 #include "daemon/rpc/daemon_rpc.h"
@@ -16,7 +17,7 @@
 #include "env/posix/posix.h"
 #include "metrics.h"
 #include "options.h"
-#include "stream/service.h"
+#include "streams/serve/service.h"
 
 enum {
     SHELL_METHODS = 5,

@@ -5,7 +5,7 @@
 #include "daemon/worker.h"
 #include "proto/bytes.h"
 #include "proto/checksum.h"
-#include "tracing/wire.h"
+#include "telemetry/tracing/wire.h"
 
 #include <stdlib.h>
 

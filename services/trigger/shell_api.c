@@ -1,7 +1,7 @@
 #include "shell_api.h"
 
 #include "base/minmax.h"
-#include "sigv4/key_list.h"
+#include "http/sigv4/key_list.h"
 
 enum {
     RESPONSE_BYTES_MAX = 32 << 20, /* JSON can be many times larger than the items in it */

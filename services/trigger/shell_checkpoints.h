@@ -1,10 +1,10 @@
-/* The planner's blocking requests to the checkpoint table (trigger/lease.h). Errors are those of
- * api_request, which logs them. */
+/* The planner's blocking requests to the checkpoint table (stream/trigger/lease.h). Errors are
+ * those of api_request, which logs them. */
 #ifndef TC_SERVICES_TRIGGER_SHELL_CHECKPOINTS_H
 #define TC_SERVICES_TRIGGER_SHELL_CHECKPOINTS_H
 
 #include "shell_api.h"
-#include "trigger/plan.h"
+#include "stream/trigger/plan.h"
 
 /* Read all rows into `watch`. TC_ENOTFOUND means that the table is absent or still being created.
  */

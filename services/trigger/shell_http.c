@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 #include <limits.h>
 

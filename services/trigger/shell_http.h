@@ -2,7 +2,7 @@
 #ifndef TC_SERVICES_TRIGGER_SHELL_HTTP_H
 #define TC_SERVICES_TRIGGER_SHELL_HTTP_H
 
-#include "apiclient/connection.h"
+#include "http/apiclient/connection.h"
 
 #include <curl/curl.h>
 

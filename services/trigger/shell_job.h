@@ -1,10 +1,11 @@
-/* A job performs the actions of one shard's task (trigger/task.h), on its trigger's thread. */
+/* A job performs the actions of one shard's task (stream/trigger/task.h), on its trigger's thread.
+ */
 #ifndef TC_SERVICES_TRIGGER_SHELL_JOB_H
 #define TC_SERVICES_TRIGGER_SHELL_JOB_H
 
 #include "shell_api.h"
 #include "shell_kafka.h"
-#include "trigger/task.h"
+#include "stream/trigger/task.h"
 
 /* What the jobs of one trigger share. */
 struct job_pool {

@@ -5,7 +5,7 @@
 #include "shell_checkpoints.h"
 #include "shell_runner.h"
 #include "shell_sources.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

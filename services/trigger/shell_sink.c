@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "env/posix/posix.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 #include <inttypes.h>
 #include <openssl/hmac.h>

@@ -4,8 +4,8 @@
 
 #include "objstore/credentials.h"
 #include "shell_http.h"
-#include "trigger/definition.h"
-#include "trigger/event.h"
+#include "stream/trigger/definition.h"
+#include "stream/trigger/event.h"
 
 struct sink_outcome {
     struct trigger_outcome records;

@@ -1,11 +1,11 @@
 #include "shell_sources.h"
 
 #include "base/sort.h"
-#include "identity/admin/admin.h"
+#include "iam/admin/admin.h"
 #include "proto/bytes.h"
 #include "schema/capture.h"
-#include "trigger/plan.h"
-#include "trigger/secrets.h"
+#include "stream/trigger/plan.h"
+#include "stream/trigger/secrets.h"
 
 enum {
     RING_RETRY_MS = 15000, /* a key service that hangs delays the planner */

@@ -4,9 +4,9 @@
 #ifndef TC_SERVICES_TRIGGER_SHELL_SOURCES_H
 #define TC_SERVICES_TRIGGER_SHELL_SOURCES_H
 
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "shell_api.h"
-#include "trigger/definition.h"
+#include "stream/trigger/definition.h"
 
 struct source_trigger {
     char name[SYSTEM_NAME_BYTES_MAX + 1];

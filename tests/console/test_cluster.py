@@ -100,7 +100,7 @@ def test_copies_upgrades_and_awkward_names_are_shown(console):
 
 
 def test_every_page_that_a_finding_names_is_compiled_in(console):
-    rules = "".join(path.read_text() for path in (ROOT / "lib/status").glob("*.c"))
+    rules = "".join(path.read_text() for path in (ROOT / "lib/cluster/status").glob("*.c"))
     runbooks = {str(path.relative_to(ROOT)) for path in (ROOT / "docs/runbooks").glob("*.md")}
     for path in runbooks | set(re.findall(r"docs/[\w/-]+\.md", rules)):
         assert console.page.request.get(f"/{path}").text().startswith("# "), path

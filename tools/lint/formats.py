@@ -21,6 +21,7 @@ EXCEPTIONS = {
 }
 # Where a constant of this name belongs to a format that the table has under another name.
 EXCEPTIONS_AT = {
+    ("services/trigger/shell_kafka.c", "SCRAM_FIXED_VERSION"),
     ("lib/engine/wal/format.c", "SEGMENT_MAGIC"), ("lib/engine/archive/segment.c", "VERSION"),
     ("lib/engine/archive/segment.c", "FOOTER_MAGIC"), ("lib/engine/archive/manifest_codec.c", "VERSION"),
     ("lib/engine/archive/manifest_codec.c", "FOOTER_MAGIC"), ("lib/engine/archive/snapshot.c", "VERSION"),
@@ -53,7 +54,7 @@ def check_row(name, constant, source, page, golden):
 
 
 def check_constants(known):
-    for path in sorted((ROOT / "lib").rglob("*.[ch]")):
+    for path in sorted(p for top in ("lib", "services") for p in (ROOT / top).rglob("*.[ch]")):
         source = str(path.relative_to(ROOT))
         for m in CONSTANT.finditer(path.read_text()):
             constant = m.group(1)

@@ -12,41 +12,14 @@ FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 500
 LINE_COLUMNS_MAX = 100
 
-# What a layer may include; a folder's own layer is always allowed.
-LAYERS = {
-    "base": [],
-    "proto": ["base"],
-    "sigv4": ["base"],
-    "crypto": ["base"],
-    "core": ["base"],
-    "emit": ["core", "base"],
-    "env": ["core", "base"],
-    "objstore": ["env", "core", "crypto", "base", "sigv4"],
-    "rootkey": ["objstore", "env", "core", "crypto", "sigv4", "base"],
-    "webid": ["env", "core", "base"],
-    "iam": ["core", "crypto", "base", "proto"],
-    "engine": ["objstore", "env", "core", "crypto", "base", "proto"],
-    "rpc": ["env", "core", "base", "proto"],
-    "catalog": ["rpc", "engine", "env", "core", "base", "proto"],
-    "identity": ["catalog", "iam", "engine", "core", "crypto", "base", "proto"],
-    "daemon": ["objstore", "rootkey", "crypto", "rpc", "env", "core", "base", "proto"],
-    "schema": ["core", "base", "proto"],
-    "transfer": ["engine", "objstore", "env", "core", "base"],
-    "scrub": ["engine", "objstore", "env", "core", "base", "proto"],
-    "restore": ["scrub", "engine", "objstore", "env", "core", "base", "proto"],
-    "availability": ["daemon", "rpc", "engine", "objstore", "base", "proto"],
-    "apiclient": ["sigv4", "env", "core", "base"],
-    "admin": ["scrub", "catalog", "emit", "daemon", "rpc", "engine", "env", "core", "base", "proto"],
-    "status": ["admin", "catalog", "schema", "daemon", "rpc", "engine", "env", "core", "crypto", "base", "proto"],
-    "recovery": ["admin", "restore", "scrub", "schema", "daemon", "rpc", "engine", "objstore", "env", "core", "base",
-                 "identity", "crypto", "proto"],
-    "stream": ["schema", "engine", "objstore", "core", "base", "proto"],
-    "global": ["schema", "engine", "core", "base", "proto"],
-    "trigger": ["engine", "core", "crypto", "base", "proto"],
-    "traffic": ["base", "proto"],
-    "tracing": ["base", "proto"],
-    "route": ["tracing", "schema", "daemon", "rpc", "engine", "core", "base", "proto"],
-}
+# The directories of lib, lowest first. Each may include those in earlier rows, and a program may include all of them.
+LAYERS = [["base"], ["core", "crypto", "proto"], ["env", "schema"], ["http", "rpc"], ["objstore"], ["daemon", "engine"],
+          ["scrub", "stream", "telemetry", "transfer"], ["cluster"], ["iam"], ["restore"], ["jobs"]]
+RANKS = {layer: rank for rank, row in enumerate(LAYERS) for layer in row}
+# The simulators run these without a network or a process, so they may not include everything below them.
+WITHOUT_NETWORK = {"engine", "scrub", "stream", "transfer"}
+NETWORK = {"http", "rpc", "daemon"}
+PROGRAMS = {"cli", *(path.parent.name for path in ROOT.glob("services/*/main.c"))}
 # Names a pure folder must not mention at all (lib/core).
 IMPURE_HEADERS = {"stdio.h", "stdlib.h", "time.h", "unistd.h", "pthread.h", "errno.h", "fcntl.h", "math.h", "signal.h"}
 BANNED = {
@@ -100,6 +73,21 @@ def layer_of(path):
     return parts[1] if parts[0] == "lib" and len(parts) > 2 else None
 
 
+def may_include(path: pathlib.Path, target: str) -> bool:
+    top, own = path.relative_to(ROOT).parts[:2]
+    if top not in ("lib", "services", "cli"):
+        return True
+    own = "cli" if top == "cli" else own
+    if (path.parent / target).exists():
+        target = (path.parent / target).resolve().relative_to(ROOT).as_posix()
+    other = re.sub(r"^(lib|services)/", "", target).split("/")[0]
+    if other == own:
+        return True
+    if other in PROGRAMS or (own in WITHOUT_NETWORK and other in NETWORK):
+        return False
+    return top != "lib" or RANKS.get(other, -1) < RANKS.get(own, -1)
+
+
 def check_includes(path, raw):
     layer = layer_of(path)
     rel = str(path.relative_to(ROOT))
@@ -112,10 +100,8 @@ def check_includes(path, raw):
             report(path, n, "layer", "gRPC is seen by lib/rpc only")
         if layer == "core" and kind == "<" and target in IMPURE_HEADERS:
             report(path, n, "purity", f"lib/core must not include <{target}>")
-        first = target.split("/")[0]
-        if layer and kind == '"' and "/" in target and first in set(LAYERS) | {"proto", "services"}:
-            if first != layer and first not in LAYERS.get(layer, []):
-                report(path, n, "layer", f"lib/{layer} must not include {target}")
+        if kind == '"' and not may_include(path, target):
+            report(path, n, "layer", f"{target} is in a higher layer or another program: move the shared part down into lib")
 
 
 def check_bans(path, code):

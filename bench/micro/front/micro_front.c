@@ -5,9 +5,9 @@
  * Usage: micro_front [ROUNDS]. It uses thread CPU time, so other load has little effect.
  */
 #include "base/assert.h"
+#include "http/server/http_parser.h"
+#include "http/sigv4/sigv4.h"
 #include "router/api/decode/api_decode.h"
-#include "router/http/http_parser.h"
-#include "sigv4/sigv4.h"
 
 #include <stdio.h>
 #include <stdlib.h>

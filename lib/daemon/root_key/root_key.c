@@ -2,9 +2,9 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
+#include "daemon/key_providers/rootkey.h"
 #include "daemon/worker.h"
 #include "objstore/credentials.h"
-#include "rootkey/rootkey.h"
 
 enum {
     NS_PER_MS = 1000000,

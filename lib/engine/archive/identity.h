@@ -8,7 +8,7 @@
  *
  * A cluster gets a later identity if it loses the first, for example when it is restored to a
  * time before it had an identity. The archiver records the later identity once the system
- * group's log has proved that the cluster is the same (services/archiver/intake/intake_admit.c).
+ * group's log has proved that the cluster is the same (lib/engine/intake/intake_admit.c).
  * The content of the objects is compared, never parsed.
  *
  * The calls block, and follow the threading rules of the object store.

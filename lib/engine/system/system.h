@@ -33,8 +33,8 @@
  *   "worker"     "archive"    holder of the global job lease that older scrubbers use
  *   "service"    "backup"     name of the first tercet-backup; scrubbers leave the jobs to it
  *   "scrubber"   node name    empty; the scrubber keeps incrementing v (from format level 3)
- *   "recovery"   "transactions"  a pending check of `tercet recover` (recovery/recover_pending.h)
- *   "stream"     hash/id      StreamRecord (stream.proto)
+ *   "recovery"   "transactions"  a pending check of `tercet recover`
+ * (restore/recovery/recover_pending.h) "stream"     hash/id      StreamRecord (stream.proto)
  *   "shard"      hash/id/n    JournalRecord (stream.proto)
  *   "trigger"    name         an operator's definition of a trigger (trigger.proto)
  *   "region"     region name  RegionRecord (region.proto): another region that this one trusts

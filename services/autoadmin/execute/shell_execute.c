@@ -2,7 +2,7 @@
 
 #include "../reshape/shell_shards.h"
 #include "base/assert.h"
-#include "catalog/reshape.h"
+#include "cluster/catalog/reshape.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "shell_create.h"

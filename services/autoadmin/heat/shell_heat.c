@@ -1,7 +1,7 @@
 #include "shell_heat.h"
 
 #include "base/assert.h"
-#include "catalog/fan.h"
+#include "cluster/catalog/fan.h"
 #include "core/reshape/reshape.h"
 #include "env/posix/posix.h"
 #include "proto/arena.h"

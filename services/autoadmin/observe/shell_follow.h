@@ -10,7 +10,7 @@
 
 #include "../metrics.h"
 #include "../model/model.h"
-#include "catalog/catalog.h"
+#include "cluster/catalog/catalog.h"
 #include "daemon/log.h"
 #include "engine/system/journal.h"
 

@@ -10,7 +10,7 @@
 #define TC_SERVICES_AUTOADMIN_SHELL_OBSERVE_H
 
 #include "../model/model_focus.h"
-#include "catalog/catalog.h"
+#include "cluster/catalog/catalog.h"
 #include "core/plan/plan.h"
 #include "proto/common.pb-c.h"
 #include "proto/storage.pb-c.h"

@@ -1,6 +1,6 @@
 /* Adds the nodes and the system group to the snapshot, from the nodes' reports. */
 #include "base/sort.h"
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "core/heal/heal.h"
 #include "proto/bytes.h"
 #include "shell_observe_private.h"

@@ -1,6 +1,6 @@
 /* Calls NodeInfo on the storage nodes: on all for their census, and on some for reports. */
 #include "base/minmax.h"
-#include "catalog/fan.h"
+#include "cluster/catalog/fan.h"
 #include "core/index/index.h"
 #include "proto/bytes.h"
 #include "rpc/rpc.h"

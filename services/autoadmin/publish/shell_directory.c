@@ -3,7 +3,7 @@
 #include "../observe/shell_encryption.h"
 #include "../observe/shell_groups.h"
 #include "base/minmax.h"
-#include "catalog/fan.h"
+#include "cluster/catalog/fan.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 

@@ -3,7 +3,7 @@
 #include "../execute/shell_execute_private.h"
 #include "../observe/shell_groups.h"
 #include "base/assert.h"
-#include "catalog/reshape.h"
+#include "cluster/catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "shell_orders_private.h"
 #include "shell_shards.h"

@@ -53,4 +53,3 @@ file(CONFIGURE OUTPUT ${embedded} @ONLY CONTENT
     "#include \"console/assets/embedded.h\"\n@definitions@const struct asset assets_embedded[] = {\n@rows@    {0}};\n")
 set_source_files_properties(${embedded} PROPERTIES OBJECT_DEPENDS "${files}")
 tc_library(console_assets LINK base SOURCES ${embedded})
-target_include_directories(console_assets PUBLIC ${PROJECT_SOURCE_DIR}/services)

@@ -1,2 +1,1 @@
-tc_library(console_guard LINK router_http crypto core_json proto base)
-target_include_directories(console_guard PUBLIC ${PROJECT_SOURCE_DIR}/services)
+tc_library(console_guard LINK http_server crypto core_json proto base)

@@ -2,7 +2,7 @@
 #ifndef TC_CONSOLE_GUARD_ORIGIN_H
 #define TC_CONSOLE_GUARD_ORIGIN_H
 
-#include "router/http/http_parser.h"
+#include "http/server/http_parser.h"
 
 struct origin_authority {
     struct tc_slice host; /* an IPv6 address keeps its brackets */

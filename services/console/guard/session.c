@@ -4,10 +4,10 @@
 #include "core/json/json_node.h"
 #include "crypto/cipher.h"
 #include "crypto/secret.h"
-#include "identity/sts/token.h"
+#include "http/sigv4/sigv4.h"
+#include "iam/sts/token.h"
 #include "origin.h"
 #include "proto/arena.h"
-#include "sigv4/sigv4.h"
 
 #include <stdio.h>
 

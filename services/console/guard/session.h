@@ -11,7 +11,7 @@
 
 #include "base/arena.h"
 #include "crypto/ring.h"
-#include "router/http/http_parser.h"
+#include "http/server/http_parser.h"
 
 struct session {
     const char *key_id;

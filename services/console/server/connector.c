@@ -3,8 +3,8 @@
  * failure has silently cut would make that view report a healthy daemon as down. */
 #include "server_private.h"
 
+#include "cluster/status/roster.h"
 #include "daemon/worker.h"
-#include "status/roster.h"
 
 #define PERIOD_NS (30000 * MS_NS)
 

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "daemon/worker.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 enum {
     QUEUED_COUNT_MAX = 256,

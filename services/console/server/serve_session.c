@@ -1,7 +1,7 @@
 /* /api/session */
 #include "server_private.h"
 
-#include "emit/emit.h"
+#include "cluster/emit/emit.h"
 #include "env/posix/posix.h"
 
 static bool header_starts_with(const struct job *j, const char *name, struct tc_slice prefix) {

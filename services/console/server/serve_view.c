@@ -4,7 +4,7 @@
 #include "console/views/list.h"
 #include "daemon/worker.h"
 #include "proto/arena.h"
-#include "router/api/api_arn.h"
+#include "schema/arn.h"
 
 struct row {
     const char *name;

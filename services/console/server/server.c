@@ -3,12 +3,12 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "cluster/status/roster.h"
 #include "console/assets/assets.h"
 #include "console/guard/origin.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
 #include "proto/arena.h"
-#include "status/roster.h"
 
 #include <inttypes.h>
 #include <stdio.h>

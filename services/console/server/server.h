@@ -9,7 +9,7 @@
 #include "console/options.h"
 #include "crypto/ring.h"
 #include "daemon/daemon.h"
-#include "router/http/http_server.h"
+#include "http/server/http_server.h"
 
 struct rpc;
 struct server;

@@ -2,12 +2,12 @@
 #ifndef TC_CONSOLE_SERVER_PRIVATE_H
 #define TC_CONSOLE_SERVER_PRIVATE_H
 
-#include "apiclient/connection.h"
-#include "catalog/catalog.h"
+#include "cluster/catalog/catalog.h"
 #include "console/cache/cache.h"
 #include "console/guard/session.h"
 #include "daemon/queue.h"
-#include "router/http/http_peer.h"
+#include "http/apiclient/connection.h"
+#include "http/server/http_peer.h"
 #include "server.h"
 
 #define JSON_TYPE "application/json"

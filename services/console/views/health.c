@@ -1,8 +1,8 @@
 /* The view "health": the findings, daemons and summary of `tercet status`. */
 #include "list.h"
 
-#include "status/monitor.h"
-#include "status/samples.h"
+#include "cluster/status/monitor.h"
+#include "cluster/status/samples.h"
 
 #include <math.h>
 #include <pthread.h>

@@ -2,8 +2,8 @@
  *
  *   heatmap    autoadmin's heat history for the last `minutes`; see Heatmap in proto/heat.proto
  *   hot_keys   the lists of `tercet hot TABLE --json` */
-#include "admin/hot_keys.h"
 #include "base/assert.h"
+#include "cluster/admin/hot_keys.h"
 #include "descriptor.h"
 #include "list.h"
 #include "proto/bytes.h"

@@ -2,12 +2,12 @@
  * It also works while the system tables are unavailable, but then lacks names and drain marks. */
 #include "list.h"
 
-#include "admin/records.h"
-#include "admin/repair.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
-#include "status/inventory.h"
+#include "cluster/admin/records.h"
+#include "cluster/admin/repair.h"
+#include "cluster/status/inventory.h"
 
 enum {
     NAMES_AGE_MAX_MS = 30000,
@@ -126,7 +126,7 @@ static void emit_repairs(struct view *v, struct roster_members stores,
     uint64_t ids[INVENTORY_LISTED_MAX];
     struct cluster c = {.storage_count = stores.count};
     struct groups groups;
-    /* Stores report in the order of the request, and admin/groups.h needs ascending ids. */
+    /* Stores report in the order of the request, and cluster/admin/groups.h needs ascending ids. */
     memcpy(ids, inventory->listed, sizeof ids);
     tc_sort(ids, inventory->listed_count, sizeof ids[0], compare_ids);
     request.group_ids = ids;

@@ -2,10 +2,10 @@
 #include "list.h"
 
 #include "base/assert.h"
-#include "catalog/replicator.h"
+#include "cluster/catalog/replicator.h"
+#include "cluster/status/region_health.h"
 #include "descriptor.h"
 #include "proto/arena.h"
-#include "status/region_health.h"
 
 static tc_err call_replicators(struct view *v, struct roster_members *ret_members) {
     struct catalog_replicators found;

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/sort.h"
 #include "proto/arena.h"
-#include "tracing/slowest.h"
+#include "telemetry/tracing/slowest.h"
 
 #include <inttypes.h>
 

@@ -8,7 +8,7 @@
 #include "descriptor.h"
 #include "env/posix/posix.h"
 #include "proto/arena.h"
-#include "traffic/history.h"
+#include "telemetry/traffic/history.h"
 
 #include <math.h>
 

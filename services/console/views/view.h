@@ -1,18 +1,18 @@
 /* What a view is given. A view is a read-only JSON report, served at GET /api/views/NAME.
  *
  * To add one, define `tc_err view_NAME(struct view *v)` in this directory and add a row to list.h.
- * The function writes one document with emit/emit.h and returns TC_OK, or returns an error, which
- * discards its output. It is called only after a router has granted the row's permission.
+ * The function writes one document with cluster/emit/emit.h and returns TC_OK, or returns an error,
+ * which discards its output. It is called only after a router has granted the row's permission.
  *
  * Views run concurrently on worker threads and may block. Their output is cached by query string
  * and the `shows_` flags and is shared between users, so a view is not told who the caller is. */
 #ifndef TC_CONSOLE_VIEWS_VIEW_H
 #define TC_CONSOLE_VIEWS_VIEW_H
 
-#include "catalog/catalog.h"
-#include "emit/emit.h"
+#include "cluster/catalog/catalog.h"
+#include "cluster/emit/emit.h"
+#include "cluster/status/roster.h"
 #include "iam/form.h"
-#include "status/roster.h"
 
 /* Everything is valid until the view returns. */
 struct view {

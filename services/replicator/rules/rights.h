@@ -1,4 +1,5 @@
-/* Which operations each kind of caller may request. lib/global checks the rights to a table. */
+/* Which operations each kind of caller may request. services/replicator/global checks the rights to
+ * a table. */
 #ifndef TC_REPLICATOR_RIGHTS_H
 #define TC_REPLICATOR_RIGHTS_H
 

@@ -17,8 +17,8 @@
 #ifndef TC_ROUTER_ACCESS_H
 #define TC_ROUTER_ACCESS_H
 
+#include "cluster/route/route.h"
 #include "core/policy/policy.h"
-#include "route/route.h"
 #include "router/api/api.h"
 
 /* Set req->access. This does no other work. */

@@ -6,9 +6,9 @@
 
 #include "base/assert.h"
 #include "core/partiql/partiql.h"
+#include "http/server/http_peer.h"
 #include "iam/caller.h"
-#include "router/api/api_arn.h"
-#include "router/http/http_peer.h"
+#include "schema/arn.h"
 
 #define ACCESS_SERVICE "dynamodb"
 

@@ -2,9 +2,9 @@
 #include "base/utf8.h"
 #include "core/txn/txn.h"
 #include "env/posix/posix.h"
+#include "http/server/http_gzip.h"
 #include "router/api/api_private.h"
 #include "router/api/api_unbuilt.h"
-#include "router/http/http_gzip.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -13,11 +13,11 @@
 #ifndef TC_ROUTER_API_H
 #define TC_ROUTER_API_H
 
+#include "http/server/http_server.h"
 #include "router/api/api_error.h"
 #include "router/api/api_op.h"
 #include "router/api/api_types.h"
 #include "router/api/api_write.h"
-#include "router/http/http_server.h"
 
 enum {
     API_REQUEST_ID_CHARS = 52,

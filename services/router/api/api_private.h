@@ -5,9 +5,9 @@
 #include "router/api/api.h"
 
 #include "base/prng.h"
+#include "http/sigv4/sigv4.h"
 #include "router/api/api_identities.h"
 #include "router/api/decode/api_decode.h"
-#include "sigv4/sigv4.h"
 
 enum {
     /* Smaller responses are not compressed. docs/reference/performance.md gives the cost of

@@ -3,8 +3,8 @@
 #define TC_ROUTER_API_WRITE_PRIVATE_H
 
 #include "core/json/json_item.h"
-#include "router/api/api_arn.h"
 #include "router/api/api_write.h"
+#include "schema/arn.h"
 
 /* Append a comma, unless this is the first member or element. */
 void api__comma(struct tc_buf *out);

@@ -1,1 +1,1 @@
-tc_library(router_audit LINK router_http daemon env_posix core_json base)
+tc_library(router_audit LINK http_server daemon env_posix core_json base)

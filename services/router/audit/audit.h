@@ -12,7 +12,7 @@
 
 #include "daemon/log.h"
 #include "daemon/metrics.h"
-#include "router/http/http_peer.h"
+#include "http/server/http_peer.h"
 
 #define AUDIT_STDOUT "-"
 

@@ -10,11 +10,11 @@
 #define TC_ROUTER_EXEC_H
 
 #include "base/prng.h"
-#include "route/route.h"
-#include "router/admit/admit.h"
+#include "cluster/admit/admit.h"
+#include "cluster/route/route.h"
+#include "cluster/streams/streams_client.h"
 #include "router/api/api.h"
 #include "router/metrics.h"
-#include "router/streams/streams_client.h"
 
 #include <pthread.h>
 

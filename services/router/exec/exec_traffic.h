@@ -1,9 +1,10 @@
-/* Connects the history of traffic (traffic/history.h) to the router's clocks and RPC server. */
+/* Connects the history of traffic (telemetry/traffic/history.h) to the router's clocks and RPC
+ * server. */
 #ifndef TC_ROUTER_EXEC_TRAFFIC_H
 #define TC_ROUTER_EXEC_TRAFFIC_H
 
 #include "rpc/server.h"
-#include "traffic/history.h"
+#include "telemetry/traffic/history.h"
 
 /* Call traffic_free after the RPC layer has stopped. */
 struct traffic *exec_traffic_new(void);

@@ -3,7 +3,7 @@
 #ifndef TC_ROUTER_IDENTITY_CREDENTIAL_H
 #define TC_ROUTER_IDENTITY_CREDENTIAL_H
 
-#include "identity/sts/token.h"
+#include "iam/sts/token.h"
 #include "router/identity/view.h"
 
 enum {

@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "base/period.h"
-#include "tracing/tracing.h"
+#include "telemetry/tracing/tracing.h"
 
 #include <stdlib.h>
 

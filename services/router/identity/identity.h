@@ -12,12 +12,12 @@
 #ifndef TC_ROUTER_IDENTITY_IDENTITY_H
 #define TC_ROUTER_IDENTITY_IDENTITY_H
 
+#include "cluster/route/route.h"
 #include "crypto/root.h"
-#include "route/route.h"
+#include "iam/webid/webid.h"
 #include "router/api/api_identities.h"
 #include "router/audit/audit.h"
 #include "router/metrics.h"
-#include "webid/webid.h"
 
 struct identity;
 struct tracer;

@@ -5,8 +5,8 @@
 #include "router/identity/identity.h"
 
 #include "daemon/worker.h"
-#include "identity/mirror/mirror.h"
-#include "identity/sts/sts.h"
+#include "iam/mirror/mirror.h"
+#include "iam/sts/sts.h"
 #include "router/identity/credential.h"
 #include "router/identity/fair_queue.h"
 #include "router/identity/key_service.h"

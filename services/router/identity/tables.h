@@ -2,8 +2,8 @@
 #ifndef TC_ROUTER_IDENTITY_TABLES_H
 #define TC_ROUTER_IDENTITY_TABLES_H
 
-#include "identity/registry/registry.h"
-#include "route/route.h"
+#include "cluster/route/route.h"
+#include "iam/registry/registry.h"
 
 #include <pthread.h>
 

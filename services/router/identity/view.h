@@ -4,7 +4,7 @@
 #define TC_ROUTER_IDENTITY_VIEW_H
 
 #include "iam/account.h"
-#include "identity/registry/registry.h"
+#include "iam/registry/registry.h"
 
 struct identity_view {
     _Atomic int refs;

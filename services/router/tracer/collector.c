@@ -1,9 +1,9 @@
 #include "router/tracer/collector.h"
 
-#include "apiclient/connection.h"
 #include "base/assert.h"
-#include "router/http/http_parser.h"
-#include "tracing/otlp.h"
+#include "http/apiclient/connection.h"
+#include "http/server/http_parser.h"
+#include "telemetry/tracing/otlp.h"
 
 #include <curl/curl.h>
 #include <stdio.h>

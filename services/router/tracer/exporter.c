@@ -4,7 +4,7 @@
 #include "base/minmax.h"
 #include "base/prng.h"
 #include "daemon/worker.h"
-#include "tracing/spans.h"
+#include "telemetry/tracing/spans.h"
 
 #include <stdlib.h>
 

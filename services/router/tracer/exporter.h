@@ -9,7 +9,7 @@
 #include "daemon/log.h"
 #include "daemon/metrics.h"
 #include "router/tracer/collector.h"
-#include "tracing/otlp.h"
+#include "telemetry/tracing/otlp.h"
 
 enum {
     EXPORTER_QUEUE_TRACES = 4096,

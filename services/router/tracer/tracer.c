@@ -4,7 +4,7 @@
 #include "base/hash.h"
 #include "daemon/worker.h"
 #include "proto/arena.h"
-#include "tracing/slowest.h"
+#include "telemetry/tracing/slowest.h"
 
 #include <stdio.h>
 #include <time.h>

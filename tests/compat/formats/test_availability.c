@@ -1,7 +1,7 @@
 /* The daily totals of availability. */
 #include "golden.h"
 
-#include "availability/tally/tally.h"
+#include "telemetry/availability/tally/tally.h"
 
 static void test_totals(void **state) {
     struct availability_tally t = {.day = 20000};

@@ -2,10 +2,10 @@
  */
 #include "golden.h"
 
-#include "identity/registry/registry.h"
-#include "identity/sts/token.h"
+#include "iam/registry/registry.h"
+#include "iam/sts/token.h"
 #include "proto/arena.h"
-#include "trigger/secrets.h"
+#include "stream/trigger/secrets.h"
 
 static tc_err accept_write(void *user, const struct system_record *record, uint64_t expected) {
     (void)user, (void)record, (void)expected;

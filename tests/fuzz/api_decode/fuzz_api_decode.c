@@ -2,11 +2,11 @@
  * request body, which is decompressed first if it is gzip. A decoded request must have valid items
  * and respect all limits. A rejected one must have an error message. */
 #include "base/assert.h"
-#include "router/api/api_arn.h"
+#include "http/server/http_gzip.h"
 #include "router/api/api_unbuilt.h"
 #include "router/api/decode/api_decode.h"
 #include "router/api/transfer/api_types_transfer.h"
-#include "router/http/http_gzip.h"
+#include "schema/arn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -1,6 +1,6 @@
 /* Any availability counts that are accepted must produce totals that are accepted too. */
-#include "availability/tally/tally.h"
 #include "base/assert.h"
+#include "telemetry/availability/tally/tally.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

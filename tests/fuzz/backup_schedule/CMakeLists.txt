@@ -1,1 +1,1 @@
-tc_fuzz(backup_schedule LINK backup_schedule)
+tc_fuzz(backup_schedule LINK jobs_schedule)

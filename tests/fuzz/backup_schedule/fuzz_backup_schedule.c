@@ -1,6 +1,6 @@
 /* Text is rejected with a reason, or yields schedules of which exactly one governs each series. */
-#include "backup/schedule/schedule.h"
 #include "base/assert.h"
+#include "jobs/schedule/schedule.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,8 +2,8 @@
  * the operator's file byte for byte. The first text is also read as metrics. */
 #include "base/assert.h"
 #include "cli/common/config_text.h"
-#include "status/listing.h"
-#include "status/samples.h"
+#include "cluster/status/listing.h"
+#include "cluster/status/samples.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

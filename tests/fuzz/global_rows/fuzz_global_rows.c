@@ -3,9 +3,9 @@
 #include "base/assert.h"
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
-#include "global/link/checkpoint.h"
-#include "global/link/validate.h"
 #include "proto/arena.h"
+#include "replicator/global/link/checkpoint.h"
+#include "replicator/global/link/validate.h"
 
 static void check_rows(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__RegionRows *rows) {
     if (link_validate_rows(d, rows) != NULL)

@@ -1,1 +1,1 @@
-tc_fuzz(http_parser LINK router_http)
+tc_fuzz(http_parser LINK http_server)

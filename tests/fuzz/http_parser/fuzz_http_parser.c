@@ -2,8 +2,8 @@
  * an offset taken from the input, must give the same result as decoding it at once. The body is
  * then decompressed as gzip, and must survive a compression round trip. */
 #include "base/assert.h"
-#include "router/http/http_gzip.h"
-#include "router/http/http_peer.h"
+#include "http/server/http_gzip.h"
+#include "http/server/http_peer.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -1,8 +1,8 @@
 /* Passes an IdentityCopy to memds, and loads its image as a router does. An image that loads must
  * also load after it has been exported again. */
 #include "base/assert.h"
-#include "identity/mirror/mirror.h"
-#include "identity/registry/registry.h"
+#include "iam/mirror/mirror.h"
+#include "iam/registry/registry.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -1,6 +1,6 @@
 /* The input is parsed as a list of access keys. No key may come from a comment line. */
 #include "base/assert.h"
-#include "sigv4/key_list.h"
+#include "http/sigv4/key_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct tc_slice rest = tc_slice(data, size);

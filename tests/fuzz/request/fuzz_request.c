@@ -10,11 +10,11 @@
 #include "base/assert.h"
 #include "core/json/json.h"
 #include "engine/system/system.h"
+#include "http/server/http_peer.h"
+#include "http/sigv4/sigv4.h"
 #include "iam/caller.h"
 #include "router/exec/exec.h"
 #include "router/exec/exec_traffic.h"
-#include "router/http/http_peer.h"
-#include "sigv4/sigv4.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* The fuzzer's back end: one real store on a simulated disk, in virtual time, with one
- * single-replica group per table and global index. node.c replaces the calls of lib/route, and
- * catalog.c replaces memds and autoadmin. Single-threaded; only one node exists at a time. */
+ * single-replica group per table and global index. node.c replaces the calls of lib/cluster/route,
+ * and catalog.c replaces memds and autoadmin. Single-threaded; only one node exists at a time. */
 #ifndef TC_FUZZ_REQUEST_NODE_H
 #define TC_FUZZ_REQUEST_NODE_H
 
-#include "route/route.h"
+#include "cluster/route/route.h"
 
 /* Start with an empty store that has the system group. */
 void node_open(void);

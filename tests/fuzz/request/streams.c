@@ -1,8 +1,8 @@
 /* In place of tercet-streams: a daemon that has no records, and reports a fault that depends on the
  * request. tests/fuzz/streams_reply covers the other replies. */
 #include "base/hash.h"
+#include "cluster/streams/streams_client.h"
 #include "proto/stream.pb-c.h"
-#include "router/streams/streams_client.h"
 
 void __wrap_streams_client_call(struct streams_client *client, const struct streams_call *call) {
     const ProtobufCMessageDescriptor *type = call->request->descriptor;

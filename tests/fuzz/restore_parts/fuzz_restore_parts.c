@@ -1,7 +1,7 @@
 /* Decodes arbitrary bytes as the session and as a report of a parallel restore. Entries that decode
  * must survive a round trip. */
 #include "base/assert.h"
-#include "recovery/restore_parts.h"
+#include "restore/recovery/restore_parts.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* The input is parsed as the value of --root-key, as a key file, and as the response of a key
  * service. No file is opened and no request is sent. */
 #include "base/assert.h"
-#include "rootkey/service.h"
+#include "daemon/key_providers/service.h"
 
 static void parse_urls(struct tc_slice list, struct tc_buf *why) {
     struct rootkey_url url;

@@ -3,7 +3,7 @@
 #include "core/json/json.h"
 #include "crypto/cipher.h"
 #include "iam/actions.h"
-#include "identity/sts/sts.h"
+#include "iam/sts/sts.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

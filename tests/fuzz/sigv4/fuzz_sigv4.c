@@ -2,7 +2,7 @@
  * string, and the rest are "name:value" header lines. No random input may verify, and every
  * rejection must have a message. */
 #include "base/assert.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 #include <stdlib.h>
 

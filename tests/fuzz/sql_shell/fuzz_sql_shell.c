@@ -5,7 +5,7 @@
 #include "cli/sql/grid.h"
 #include "cli/sql/render.h"
 #include "cli/sql/split.h"
-#include "trigger/json.h"
+#include "stream/trigger/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

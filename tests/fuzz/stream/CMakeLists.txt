@@ -1,1 +1,1 @@
-tc_fuzz(stream LINK stream)
+tc_fuzz(stream LINK streams_serve)

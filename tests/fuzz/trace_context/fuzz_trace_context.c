@@ -2,7 +2,7 @@
  * input is also read as a server's timing and as a collector's response. */
 #include "base/assert.h"
 #include "proto/tracing.pb-c.h"
-#include "tracing/otlp.h"
+#include "telemetry/tracing/otlp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

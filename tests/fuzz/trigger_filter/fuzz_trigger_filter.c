@@ -2,7 +2,7 @@
  * "$or" must not change what it matches. */
 #include "base/assert.h"
 #include "base/buf.h"
-#include "trigger/filter.h"
+#include "stream/trigger/filter.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

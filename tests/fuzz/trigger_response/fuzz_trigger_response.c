@@ -1,10 +1,10 @@
 /* Parses arbitrary bytes as each response that tercet-trigger reads, and as a definition. Whatever
  * the daemon builds from an accepted response must be valid JSON. */
 #include "base/assert.h"
-#include "trigger/definition.h"
-#include "trigger/event.h"
-#include "trigger/json.h"
-#include "trigger/lease.h"
+#include "stream/trigger/definition.h"
+#include "stream/trigger/event.h"
+#include "stream/trigger/json.h"
+#include "stream/trigger/lease.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include "../../common/base64url.h"
 #include "base/assert.h"
 #include "base/utf8.h"
-#include "webid/webid_private.h"
+#include "iam/webid/webid_private.h"
 
 static void check_token(struct tc_slice text, const struct webid_keys *keys) {
     struct tc_arena arena = {0};

@@ -1,5 +1,5 @@
 /* Checks the invariants of docs/internals/protocols/global.md. It reads the records and the groups
- * directly, and uses none of the rules in lib/core/global or lib/global. */
+ * directly, and uses none of the rules in lib/core/global or services/replicator/global. */
 #include "sim/global/world.h"
 
 static bool is_newer(struct global_item a, struct global_item b) {

@@ -114,7 +114,7 @@ static void lose_records(struct region *r) {
         lose_tail(r);
 }
 
-/* As lib/recovery does. */
+/* As lib/restore/recovery does. */
 static void reset_records(struct region *r) {
     struct records *all = &r->now.records;
     size_t kept = 0;

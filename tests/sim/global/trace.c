@@ -1,6 +1,6 @@
 /* The output of --trace, and of a failure. */
 #include "base/mutant.h"
-#include "global/link/checkpoint.h"
+#include "replicator/global/link/checkpoint.h"
 #include "sim/global/world.h"
 
 #include <inttypes.h>

@@ -8,8 +8,8 @@
 #include "base/prng.h"
 #include "base/probe.h"
 #include "core/global/rules.h"
-#include "global/member/config.h"
-#include "global/service.h"
+#include "replicator/global/member/config.h"
+#include "replicator/global/service.h"
 #include "sim/global/task.h"
 
 #define TABLE_NAME         "orders"

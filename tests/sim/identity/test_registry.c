@@ -9,7 +9,7 @@
  */
 #include "base/blob.h"
 #include "base/probe.h"
-#include "identity/registry/registry.h"
+#include "iam/registry/registry.h"
 #include "sim/kit/context.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* One memds map and one router's partition cache, connected without a network. */
 #include "base/assert.h"
+#include "cluster/route/route_private.h"
 #include "proto/bytes.h"
-#include "route/route_private.h"
 #include "world.h"
 
 #include <stdlib.h>

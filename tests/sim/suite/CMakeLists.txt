@@ -45,7 +45,6 @@ function(suite_shell kind links)
     add_library(suite_${kind}_shell OBJECT ${sources})
     target_compile_definitions(suite_${kind}_shell PRIVATE _GNU_SOURCE TC_MUTANTS)
     target_compile_options(suite_${kind}_shell PRIVATE ${TC_WARNINGS})
-    target_include_directories(suite_${kind}_shell PRIVATE ${PROJECT_SOURCE_DIR}/services)
     target_link_libraries(suite_${kind}_shell PRIVATE ${links})
 endfunction()
 
@@ -103,29 +102,29 @@ list(APPEND suite_wraps tc_checksum_list_add tc_checksum_set_reporter proto_chec
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # Libraries with mutants (base/mutant.h, mutants.txt), for tercet-sim-suite_mutant.
-file(GLOB suite_mutant_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/route/*.c
-    ${PROJECT_SOURCE_DIR}/lib/core/txn/coordinator.c ${PROJECT_SOURCE_DIR}/services/router/admit/*.c
+file(GLOB suite_mutant_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/cluster/route/*.c
+    ${PROJECT_SOURCE_DIR}/lib/core/txn/coordinator.c ${PROJECT_SOURCE_DIR}/lib/cluster/admit/*.c
     ${PROJECT_SOURCE_DIR}/services/router/exec/*.c ${PROJECT_SOURCE_DIR}/services/router/exec/*/*.c)
 add_library(suite_router_mutants STATIC ${suite_mutant_sources})
 target_compile_options(suite_router_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_router_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
-target_link_libraries(suite_router_mutants PUBLIC router_access router_admit engine_system core_expr
+target_link_libraries(suite_router_mutants PUBLIC router_access cluster_admit engine_system core_expr
     core_key core_item proto base)
 
 # An object library, so that the linker never prefers a file of the ordinary libraries.
 file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/*/*.c
     ${PROJECT_SOURCE_DIR}/lib/restore/*/*.c ${PROJECT_SOURCE_DIR}/services/scrubber/*/*.c
-    ${PROJECT_SOURCE_DIR}/services/backup/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c
-    ${PROJECT_SOURCE_DIR}/services/archiver/intake/*.c ${PROJECT_SOURCE_DIR}/lib/stream/*.c
+    ${PROJECT_SOURCE_DIR}/lib/jobs/*/*.c ${PROJECT_SOURCE_DIR}/lib/engine/archive/*.c
+    ${PROJECT_SOURCE_DIR}/lib/engine/intake/*.c ${PROJECT_SOURCE_DIR}/services/streams/serve/*.c
     ${PROJECT_SOURCE_DIR}/lib/core/stream/*.c ${PROJECT_SOURCE_DIR}/lib/core/plan/plan_drop.c
     ${PROJECT_SOURCE_DIR}/lib/core/global/*.c ${PROJECT_SOURCE_DIR}/lib/objstore/s3_retry.c)
+list(FILTER suite_archive_sources EXCLUDE REGEX "/lib/restore/(recovery|writer)/")
 add_library(suite_archive_mutants OBJECT ${suite_archive_sources})
 target_compile_options(suite_archive_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_archive_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
-target_include_directories(suite_archive_mutants PRIVATE ${PROJECT_SOURCE_DIR}/services)
 target_link_libraries(suite_archive_mutants PUBLIC scrub_compare engine_reference engine_archive
     engine_system core_txn core_index core_key proto base)
-get_target_property(suite_jobs_links backup_jobs LINK_LIBRARIES)
+get_target_property(suite_jobs_links jobs_runner LINK_LIBRARIES)
 target_link_libraries(suite_archive_mutants PUBLIC ${suite_jobs_links})
 
 # Both programs share everything but the command line.
@@ -136,8 +135,7 @@ target_compile_definitions(suite_world PUBLIC _GNU_SOURCE)
 if(TERCET_SANITIZE)
     target_compile_definitions(suite_world PRIVATE SUITE_SANITIZED)
 endif()
-target_include_directories(suite_world PUBLIC ${CMAKE_CURRENT_BINARY_DIR}
-    ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR})
+target_include_directories(suite_world PUBLIC ${CMAKE_CURRENT_BINARY_DIR} ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR})
 target_link_libraries(suite_world PUBLIC ${suite_links} sim_kit sim_load env_sim sigv4 proto base)
 
 set(suite_faults_mutant suite_router_mutants suite_archive_mutants engine_mutants core_paxos_mutants)

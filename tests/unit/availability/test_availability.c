@@ -1,8 +1,8 @@
 /* Reports add up to the same daily totals even if they are retried, reordered or interrupted. */
-#include "availability/archive/archive.h"
 #include "base/prng.h"
 #include "env/sim/sim.h"
 #include "proto/bytes.h"
+#include "telemetry/availability/archive/archive.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

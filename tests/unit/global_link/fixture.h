@@ -2,9 +2,9 @@
 #ifndef TC_TEST_GLOBAL_LINK_FIXTURE_H
 #define TC_TEST_GLOBAL_LINK_FIXTURE_H
 
-#include "global/link/checkpoint.h"
-#include "global/link/intake.h"
 #include "proto/arena.h"
+#include "replicator/global/link/checkpoint.h"
+#include "replicator/global/link/intake.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

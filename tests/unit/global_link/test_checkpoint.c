@@ -3,7 +3,7 @@
 #include "base/minmax.h"
 #include "base/prng.h"
 #include "core/key/key.h"
-#include "global/link/progress.h"
+#include "replicator/global/link/progress.h"
 
 static struct tc_slice key(uint64_t hash) {
     return proto_slice(hash_key(hash));

@@ -1,5 +1,5 @@
 /* How a region adopts the other members' responses, and when the sequencer may proceed. */
-#include "global/member/view.h"
+#include "replicator/global/member/view.h"
 #include "schema/settings.h"
 
 #include <setjmp.h>

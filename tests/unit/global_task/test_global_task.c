@@ -1,6 +1,6 @@
 /* A task's calls to other regions. */
-#include "global/task.h"
 #include "proto/checksum.h"
+#include "replicator/global/task.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

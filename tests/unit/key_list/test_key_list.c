@@ -1,5 +1,5 @@
 /* Lists of access keys, with their comments and separators. */
-#include "sigv4/key_list.h"
+#include "http/sigv4/key_list.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* The roster's pings, against simulated daemons whose addresses are their numbers. */
-#include "catalog/fan.h"
-#include "status/roster.h"
+#include "cluster/catalog/fan.h"
+#include "cluster/status/roster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* Compares the cache of tables and partitions with a model that divides the key space into cells
  * and records the group of each. */
 #include "base/prng.h"
+#include "cluster/route/route_private.h"
 #include "proto/bytes.h"
-#include "route/route_private.h"
 #include "test_route.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* A table counts as deleted only if every record belongs to another table. */
 #include "test_route.h"
 
+#include "cluster/route/route_private.h"
 #include "proto/bytes.h"
-#include "route/route_private.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

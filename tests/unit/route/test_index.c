@@ -1,5 +1,5 @@
 /* Tests the routing of index rows to their group. */
-#include "route/route_private.h"
+#include "cluster/route/route_private.h"
 #include "test_route.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Tests which of its own writes a router remembers, and for how long. */
 #include "base/prng.h"
-#include "route/route_private.h"
+#include "cluster/route/route_private.h"
 #include "test_route.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Requests can arrive while route is stopping, because the HTTP loops stop later. Each must
  * complete exactly once, and none may be left to a retry thread that has exited. */
-#include "route/route_private.h"
+#include "cluster/route/route_private.h"
 #include "test_route.h"
 
 #include <setjmp.h>

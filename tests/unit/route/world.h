@@ -4,8 +4,8 @@
 #ifndef TC_TESTS_ROUTE_WORLD_H
 #define TC_TESTS_ROUTE_WORLD_H
 
+#include "cluster/route/route_private.h"
 #include "memds/map/map.h"
-#include "route/route_private.h"
 #include "rpc/server.h"
 
 enum {

@@ -2,7 +2,7 @@
  * round trips in which each part of a signed request is changed in turn. */
 #include "base/assert.h"
 #include "base/prng.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,10 +6,10 @@
 
 #include <cmocka.h>
 
+#include "cluster/status/inventory.h"
+#include "cluster/status/listing.h"
 #include "engine/system/census.h"
 #include "proto/arena.h"
-#include "status/inventory.h"
-#include "status/listing.h"
 
 enum {
     FOLLOWS = CENSUS_PRESENT,

@@ -6,8 +6,8 @@
 #include "base/prng.h"
 #include "core/stream/capture.h"
 #include "core/stream/position.h"
-#include "stream/service.h"
 #include "stream/state.h"
+#include "streams/serve/service.h"
 
 enum {
     WORLD_REPLICA_ID_STEP = 256, /* after a recovery, ids may be equal in their low bits */

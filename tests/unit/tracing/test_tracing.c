@@ -1,6 +1,6 @@
 #include "proto/arena.h"
 #include "proto/storage.pb-c.h"
-#include "tracing/slowest.h"
+#include "telemetry/tracing/slowest.h"
 
 #include <pthread.h>
 #include <setjmp.h>

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "proto/arena.h"
-#include "traffic/history.h"
+#include "telemetry/traffic/history.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Tokens, and the key cache with a key file. tests/integration/access covers discovery. */
 #include "../../common/base64url.h"
-#include "webid/webid.h"
+#include "iam/webid/webid.h"
 
 #include <openssl/core_names.h>
 #include <openssl/ec.h>

@@ -1,9 +1,9 @@
 /* Validation of backup and restore requests. The executor checks everything that depends on
  * existing tables and backups. */
-#include "router/api/api_arn.h"
 #include "router/api/backups/api_types_recovery.h"
 #include "router/api/decode/api_check_private.h"
 #include "router/api/tables/api_check_units.h"
+#include "schema/arn.h"
 
 static bool check_overrides(struct api_decoder *d, const struct api_restore *in) {
     const struct api_index *x = in->global_indexes.items;

@@ -3,9 +3,9 @@
 #ifndef TC_ROUTER_API_WRITE_RECOVERY_H
 #define TC_ROUTER_API_WRITE_RECOVERY_H
 
-#include "router/api/api_arn.h"
 #include "router/api/api_write.h"
 #include "router/api/backups/api_types_recovery.h"
+#include "schema/arn.h"
 
 /* DescribeContinuousBackups and UpdateContinuousBackups. */
 struct api_recovery_description {

@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/checksum.h"
-#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode_private.h"
+#include "schema/arn.h"
 
 enum {
     /* The rules of each operation reject oversized items, keys and values with their own messages,

@@ -1,7 +1,7 @@
 /* Collects the ARNs of a request for exec_scope.h, and checks their form. Tags, resource policies
  * and streams have their own checks of the form. */
-#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode_private.h"
+#include "schema/arn.h"
 
 static const struct {
     const char *member;

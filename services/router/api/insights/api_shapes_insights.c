@@ -1,7 +1,7 @@
 /* The parameters of the operations on Contributor Insights, as in the public service model. */
-#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode.h"
 #include "router/api/decode/api_shapes_private.h"
+#include "schema/arn.h"
 
 #define OPTIONAL_INDEX_ROW                                                                         \
     {                                                                                              \

@@ -6,7 +6,7 @@
 #ifndef TC_ROUTER_API_STREAM_ARN_H
 #define TC_ROUTER_API_STREAM_ARN_H
 
-#include "router/api/api_arn.h"
+#include "schema/arn.h"
 
 #define API_ITERATOR_SEPARATOR "|1|"
 

@@ -1,8 +1,8 @@
 /* Validation of tags. All tags are checked before any is changed. */
 #include "base/utf8.h"
-#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode.h"
 #include "router/api/streams/api_stream_arn.h"
+#include "schema/arn.h"
 
 #include <locale.h>
 #include <pthread.h>

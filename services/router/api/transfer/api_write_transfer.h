@@ -2,9 +2,9 @@
 #ifndef TC_ROUTER_API_WRITE_TRANSFER_H
 #define TC_ROUTER_API_WRITE_TRANSFER_H
 
-#include "router/api/api_arn.h"
 #include "router/api/api_write.h"
 #include "router/api/transfer/api_types_transfer.h"
+#include "schema/arn.h"
 
 /* The fields common to exports and imports. Empty strings are omitted from the response. */
 struct api_job {

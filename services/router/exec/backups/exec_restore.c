@@ -2,8 +2,8 @@
  * its source. Autoadmin places the partitions, and tercet-backup fills them from the archive. */
 #include "router/exec/backups/exec_recovery.h"
 
-#include "router/api/api_arn.h"
 #include "router/exec/tables/exec_encryption.h"
+#include "schema/arn.h"
 
 #include <stdlib.h>
 

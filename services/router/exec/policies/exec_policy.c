@@ -1,9 +1,9 @@
 #include "router/exec/policies/exec_policy.h"
 
 #include "core/json/json.h"
-#include "router/api/api_arn.h"
 #include "router/exec/policies/exec_stream_property.h"
 #include "router/exec/replicas/exec_replica_view.h"
+#include "schema/arn.h"
 
 #include <inttypes.h>
 #include <stdio.h>

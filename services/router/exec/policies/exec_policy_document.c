@@ -1,7 +1,7 @@
 /* Converts a resource policy between the client's form and the stored form. */
 #include "base/minmax.h"
 #include "iam/account.h"
-#include "identity/registry/registry.h"
+#include "iam/registry/registry.h"
 #include "router/access/access.h"
 #include "router/api/api_identities.h"
 #include "router/exec/policies/exec_policy.h"

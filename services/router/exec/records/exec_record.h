@@ -7,7 +7,7 @@
 #include "router/exec/exec_private.h"
 
 #include "engine/system/system.h"
-#include "router/api/api_arn.h"
+#include "schema/arn.h"
 
 typedef void (*exec_call_done)(struct route_call *c, tc_err err, const ProtobufCMessage *reply,
                                const Tercet__Pb__Partition *partition);

@@ -1,12 +1,12 @@
 #include "router/exec/replicas/exec_replicator.h"
 
 #include "base/utf8.h"
-#include "catalog/replicator.h"
+#include "cluster/catalog/replicator.h"
 #include "daemon/worker.h"
 #include "proto/arena.h"
 #include "router/exec/records/exec_record.h"
 #include "rpc/unary.h"
-#include "tracing/tracing.h"
+#include "telemetry/tracing/tracing.h"
 
 #include <pthread.h>
 #include <stdlib.h>

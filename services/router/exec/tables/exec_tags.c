@@ -5,7 +5,7 @@
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
-#include "router/api/api_arn.h"
+#include "schema/arn.h"
 
 #include <stdlib.h>
 

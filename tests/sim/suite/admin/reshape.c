@@ -3,7 +3,7 @@
 #include "sim/suite/admin/query.h"
 #include "sim/suite/admin/task.h"
 
-#include "catalog/reshape.h"
+#include "cluster/catalog/reshape.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "proto/bytes.h"

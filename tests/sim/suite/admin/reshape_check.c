@@ -5,7 +5,7 @@
 #include "sim/suite/admin/task.h"
 
 #include "base/assert.h"
-#include "catalog/reshape.h"
+#include "cluster/catalog/reshape.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
 

@@ -3,7 +3,7 @@
 #ifndef TC_SIM_SUITE_TASK_H
 #define TC_SIM_SUITE_TASK_H
 
-#include "catalog/catalog.h"
+#include "cluster/catalog/catalog.h"
 #include "proto/storage.pb-c.h"
 #include "sim/suite/suite.h"
 

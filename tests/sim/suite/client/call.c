@@ -2,7 +2,7 @@
 #include "sim/suite/client/client.h"
 
 #include "base/assert.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
 #include "sim/suite/client/json.h"
 
 #include <stdlib.h>

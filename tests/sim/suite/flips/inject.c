@@ -7,7 +7,7 @@
 #include "proto/region.pb-c.h"
 #include "router/exec/exec_checksum.h"
 #include "sim/suite/lifetime/world.h"
-#include "stream/batch.h"
+#include "streams/serve/batch.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,8 @@
 /* The parts of regions.h that the DynamoDB API does not offer. */
-#include "catalog/replicator.h"
-#include "global/service.h"
+#include "cluster/catalog/replicator.h"
+#include "core/global/version.h"
 #include "proto/arena.h"
+#include "replicator/global/service.h"
 #include "sim/suite/global/regions.h"
 
 enum {

@@ -4,7 +4,7 @@
 
 #include "base/probe.h"
 #include "daemon/archive/archive.h"
-#include "identity/admin/admin.h"
+#include "iam/admin/admin.h"
 #include "objstore/encrypted/manage.h"
 #include "sim/kit/search.h"
 #include "sim/suite/admin/task.h"

@@ -1,5 +1,6 @@
 /* Compare tables with the model, through the API alone. */
-#include "global/service.h"
+#include "core/global/version.h"
+#include "replicator/global/service.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <string.h>

@@ -1,6 +1,5 @@
 /* The archive holds nothing that no restore point needs. The checks read the object store as an
  * operator could, and take the restore points from the model. */
-#include "availability/tally/tally.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/probe.h"
@@ -13,6 +12,7 @@
 #include "sim/suite/admin/task.h"
 #include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/lifetime/world.h"
+#include "telemetry/availability/tally/tally.h"
 
 #include <inttypes.h>
 #include <string.h>

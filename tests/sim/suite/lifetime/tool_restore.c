@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "cli/recovery/restore_place.h"
 #include "engine/store/store_import.h"
-#include "recovery/restore_state.h"
+#include "restore/recovery/restore_state.h"
 #include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/net/wire.h"
 

@@ -4,8 +4,8 @@
 
 #include "base/assert.h"
 #include "daemon/daemon.h"
-#include "router/http/http_peer.h"
-#include "router/http/http_server.h"
+#include "http/server/http_peer.h"
+#include "http/server/http_server.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 #include "sim/suite/scenario/admission.h"
 
 #include "base/assert.h"
+#include "cluster/admit/admit.h"
 #include "core/quota/share.h"
-#include "router/admit/admit.h"
 #include "sim/quota/load.h"
 #include "sim/suite/net/wire.h"
 

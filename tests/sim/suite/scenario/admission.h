@@ -1,7 +1,7 @@
 /* admission: runs the load patterns (rows) of sim/quota/load.h on the real daemon code.
  *
  * Three gacs run as in any cluster, and there are no storage nodes. One more process hosts all
- * routers. Each router is an instance of services/router/admit with its own thread and its own
+ * routers. Each router is an instance of lib/cluster/admit with its own thread and its own
  * streams to the gacs, and decides whether to admit writes of one unit.
  *
  * Seed 1 runs the first row, seed 2 the second, and so on cyclically. If a row has a gac outage,

@@ -1,1 +1,1 @@
-tc_test(archiver_intake LINK archiver_intake core_paxos env_sim)
+tc_test(archiver_intake LINK engine_intake core_paxos env_sim)

@@ -1,8 +1,8 @@
 /* Tests which groups the intake keeps in memory. */
 #include "test_intake.h"
 
-#include "archiver/intake/intake.h"
 #include "core/paxos/paxos.h"
+#include "engine/intake/intake.h"
 #include "env/sim/sim.h"
 
 struct rig {

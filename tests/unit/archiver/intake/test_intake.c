@@ -1,9 +1,9 @@
 /* Tests of archiving, verifying and reading one group's log through the intake. */
 #include "test_intake.h"
 
-#include "archiver/intake/intake.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
+#include "engine/intake/intake.h"
 #include "env/sim/sim.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* intake_violation names the invariant that a corrupted state violates. */
 #include "test_intake.h"
 
-#include "archiver/intake/intake_private.h"
+#include "engine/intake/intake_private.h"
 #include "env/sim/sim.h"
 
 /* Set a field, expect the violation, and restore the field. */

@@ -1,7 +1,6 @@
-tc_test(archiver_shell LINK archiver_intake engine_archive env_sim env_posix daemon rpc proto base LABELS daemon
+tc_test(archiver_shell LINK engine_intake engine_archive env_sim env_posix daemon rpc proto base LABELS daemon
     SOURCES ${PROJECT_SOURCE_DIR}/services/archiver/shell_offers.c
         ${PROJECT_SOURCE_DIR}/services/archiver/shell_offers_late.c
         ${PROJECT_SOURCE_DIR}/services/archiver/shell_offers_deferred.c
         ${PROJECT_SOURCE_DIR}/services/archiver/shell_offers_status.c
         ${PROJECT_SOURCE_DIR}/services/archiver/shell_offers_wire.c)
-target_include_directories(test_archiver_shell PRIVATE ${PROJECT_SOURCE_DIR}/services)

@@ -1,4 +1,3 @@
 set(autoadmin ${PROJECT_SOURCE_DIR}/services/autoadmin)
 tc_test(autoadmin_reshape LINK core_reshape engine_system env_posix proto base
     SOURCES ${autoadmin}/reshape/shell_orders_observe.c)
-target_include_directories(test_autoadmin_reshape PRIVATE ${PROJECT_SOURCE_DIR}/services)

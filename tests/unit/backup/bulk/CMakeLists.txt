@@ -1,1 +1,1 @@
-tc_test(backup_bulk LINK backup_bulk engine_system)
+tc_test(backup_bulk LINK jobs_bulk engine_system)

@@ -1,7 +1,7 @@
 /* Tests the rules of bulk operations that depend on long times, large inputs or crashes. */
-#include "backup/bulk/input.h"
-#include "backup/bulk/output.h"
 #include "engine/system/bulk.h"
+#include "jobs/bulk/input.h"
+#include "jobs/bulk/output.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,1 +1,1 @@
-tc_test(backup_changes LINK backup_changes engine_system env_sim)
+tc_test(backup_changes LINK jobs_changes engine_system env_sim)

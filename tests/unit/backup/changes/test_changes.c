@@ -1,8 +1,8 @@
 /* Tests changes_between with constructed logs, including cases that a cluster rarely produces. */
 #include "logs.h"
 
-#include "backup/changes/changes.h"
 #include "engine/archive/trim.h"
+#include "jobs/changes/changes.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The wait for a loaded table's global indexes. */
-#include "backup/jobs/jobs_private.h"
+#include "jobs/runner/jobs_private.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,1 +1,1 @@
-tc_test(backup_queue LINK backup_queue)
+tc_test(backup_queue LINK jobs_queue)

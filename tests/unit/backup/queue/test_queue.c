@@ -1,5 +1,5 @@
 /* Tests the job queue: ordering, the worker that is kept free, backoff and stall time. */
-#include "backup/queue/queue.h"
+#include "jobs/queue/queue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

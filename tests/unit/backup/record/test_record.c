@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "backup/jobs/jobs_private.h"
+#include "jobs/runner/jobs_private.h"
 
 enum {
     VERSION = 7,

@@ -1,1 +1,1 @@
-tc_test(backup_schedule LINK backup_schedule)
+tc_test(backup_schedule LINK jobs_schedule)

@@ -1,7 +1,7 @@
 /* The syntax of backup schedules, and their decisions under failures, downtime and wrong clocks. */
-#include "backup/schedule/schedule.h"
 #include "base/minmax.h"
 #include "base/prng.h"
+#include "jobs/schedule/schedule.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "catalog/catalog.h"
+#include "cluster/catalog/catalog.h"
 #include "core/cluster/cluster_limits.h"
 #include "proto/bytes.h"
 #include "proto/storage.pb-c.h"

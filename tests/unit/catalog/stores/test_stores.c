@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "catalog/stores.h"
+#include "cluster/catalog/stores.h"
 #include "engine/addrbook/exchange.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"

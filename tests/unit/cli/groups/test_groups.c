@@ -1,5 +1,5 @@
 /* The group state that commands derive from the node reports. */
-#include "admin/groups.h"
+#include "cluster/admin/groups.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include "engine/store/state_text.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
-#include "recovery/recover_plan.h"
+#include "restore/recovery/recover_plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
+#include "cluster/status/region_health.h"
 #include "proto/arena.h"
-#include "status/region_health.h"
 
 static struct tc_arena arena;
 

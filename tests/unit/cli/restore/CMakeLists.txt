@@ -1,3 +1,3 @@
-tc_test(cli_restore LINK recovery archiver_intake core_entry core_key core_item env_sim
+tc_test(cli_restore LINK recovery engine_intake core_entry core_key core_item env_sim
     SOURCES ${PROJECT_SOURCE_DIR}/cli/recovery/restore_intake.c)
-target_include_directories(test_cli_restore PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/services)
+target_include_directories(test_cli_restore PRIVATE ${PROJECT_SOURCE_DIR})

@@ -3,9 +3,9 @@
 #include "engine/system/bulk.h"
 #include "proto/bytes.h"
 #include "proto/table.pb-c.h"
-#include "recovery/lost_ids.h"
-#include "recovery/restore_time.h"
-#include "recovery/restore_timeline.h"
+#include "restore/recovery/lost_ids.h"
+#include "restore/recovery/restore_time.h"
+#include "restore/recovery/restore_timeline.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,10 +16,10 @@
 
 #include <cmocka.h>
 
-#include "archiver/intake/intake.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
 #include "engine/archive/tails.h"
+#include "engine/intake/intake.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "env/sim/sim.h"

@@ -1,6 +1,6 @@
 /* What a cluster restore does to a table's captures. */
-#include "recovery/refill.h"
-#include "recovery/restore_captures.h"
+#include "restore/recovery/refill.h"
+#include "restore/recovery/restore_captures.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "status/summary.h"
+#include "cluster/status/summary.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -4,8 +4,8 @@
 #include "console/guard/origin.h"
 #include "console/guard/session.h"
 #include "crypto/derive.h"
-#include "identity/sts/token.h"
-#include "sigv4/sigv4.h"
+#include "http/sigv4/sigv4.h"
+#include "iam/sts/token.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #ifndef TEST_ARCHIVE_MUTANT_LEADER_H
 #define TEST_ARCHIVE_MUTANT_LEADER_H
 
-#include "archiver/intake/intake.h"
+#include "engine/intake/intake.h"
 #include "env/sim/sim.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* What one segment costs when a busy partition has a full recovery window. */
 #include "meter.h"
 
-#include "archiver/intake/intake.h"
 #include "core/paxos/paxos.h"
+#include "engine/intake/intake.h"
 
 #include <stdio.h>
 

@@ -1,1 +1,1 @@
-tc_test(engine_bundle LINK archiver_intake engine_archive env_sim core_paxos)
+tc_test(engine_bundle LINK engine_intake engine_archive env_sim core_paxos)

@@ -3,9 +3,9 @@
 #ifndef TEST_BUNDLE_WORLD_H
 #define TEST_BUNDLE_WORLD_H
 
-#include "archiver/intake/intake.h"
 #include "base/prng.h"
 #include "engine/archive/tails.h"
+#include "engine/intake/intake.h"
 #include "env/sim/sim.h"
 
 #include <setjmp.h>

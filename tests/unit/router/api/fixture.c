@@ -2,10 +2,10 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "http/server/http_gzip.h"
+#include "http/sigv4/sigv4.h"
 #include "router/api/api.h"
 #include "router/api/api_unbuilt.h"
-#include "router/http/http_gzip.h"
-#include "sigv4/sigv4.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>

@@ -5,8 +5,8 @@
 #include "test_api.h"
 
 #include "base/map.h"
+#include "http/sigv4/sigv4.h"
 #include "router/api/api.h"
-#include "sigv4/sigv4.h"
 
 #include <pthread.h>
 #include <string.h>

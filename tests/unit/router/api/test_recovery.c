@@ -1,9 +1,9 @@
 /* Tests of backup, restore, export and import requests: validation before any lookup, and ARNs. */
 #include "test_api.h"
 
-#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode.h"
 #include "router/api/transfer/api_write_transfer.h"
+#include "schema/arn.h"
 
 #include <stdio.h>
 #include <string.h>

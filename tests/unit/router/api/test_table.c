@@ -1,8 +1,8 @@
 /* Tests of table operations: exact error messages, and values at each limit. */
 #include "test_api.h"
 
-#include "router/api/api_arn.h"
 #include "router/api/decode/api_decode.h"
+#include "schema/arn.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Tests of HTTP behavior: paths, CORS, content codings and media types. */
 #include "fixture.h"
 
-#include "router/http/http_gzip.h"
+#include "http/server/http_gzip.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,1 +1,1 @@
-tc_test(router_http LINK router_http LABELS unit daemon)
+tc_test(router_http LINK http_server LABELS unit daemon)

@@ -1,7 +1,7 @@
 #include "test_http.h"
 
 #include "base/prng.h"
-#include "router/http/http_gzip.h"
+#include "http/server/http_gzip.h"
 
 #include <string.h>
 #include <zlib.h>

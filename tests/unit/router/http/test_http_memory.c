@@ -2,7 +2,7 @@
  * handler keeps a request for /later until the test answers it. */
 #include "test_http.h"
 
-#include "router/http/http_server.h"
+#include "http/server/http_server.h"
 
 #include <arpa/inet.h>
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
  * position. */
 #include "test_http.h"
 
-#include "router/http/http_parser.h"
+#include "http/server/http_parser.h"
 
 struct head_case {
     const char *text;

@@ -2,7 +2,7 @@
 #include "test_http.h"
 
 #include "base/assert.h"
-#include "router/http/http_server.h"
+#include "http/server/http_server.h"
 
 #include <arpa/inet.h>
 #include <openssl/pem.h>

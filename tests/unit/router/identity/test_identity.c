@@ -1,6 +1,6 @@
 /* The cases that depend on time or on a router's lag: sessions, rings and the copies in memds. */
 #include "iam/actions.h"
-#include "identity/mirror/mirror.h"
+#include "iam/mirror/mirror.h"
 #include "proto/arena.h"
 #include "router/identity/credential.h"
 #include "router/identity/fair_queue.h"

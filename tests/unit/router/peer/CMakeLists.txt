@@ -1,1 +1,1 @@
-tc_test(router_peer LINK router_http)
+tc_test(router_peer LINK http_server)

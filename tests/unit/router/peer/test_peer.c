@@ -1,6 +1,6 @@
 /* The client's address and scheme, with and without trusted proxies. */
 #include "base/buf.h"
-#include "router/http/http_peer.h"
+#include "http/server/http_peer.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

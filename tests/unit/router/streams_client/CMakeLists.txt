@@ -1,1 +1,1 @@
-tc_test(router_streams_client LINK router_streams LABELS unit daemon)
+tc_test(router_streams_client LINK cluster_streams LABELS unit daemon)

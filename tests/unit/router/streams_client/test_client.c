@@ -1,8 +1,8 @@
 /* The router's calls to tercet-streams, against two fake daemons on loopback. */
 #include "base/assert.h"
+#include "cluster/streams/streams_client.h"
 #include "daemon/worker.h"
 #include "proto/stream.pb-c.h"
-#include "router/streams/streams_client.h"
 #include "rpc/server.h"
 
 #include <semaphore.h>

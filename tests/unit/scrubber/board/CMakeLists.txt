@@ -2,4 +2,3 @@ tc_test(scrubber_board LINK scrub_run daemon daemon_rpc rpc LABELS unit daemon
     SOURCES ${PROJECT_SOURCE_DIR}/services/scrubber/shell_board.c
         ${PROJECT_SOURCE_DIR}/services/scrubber/shell_board_json.c
         ${PROJECT_SOURCE_DIR}/services/scrubber/shell_progress.c)
-target_include_directories(test_scrubber_board PRIVATE ${PROJECT_SOURCE_DIR}/services)

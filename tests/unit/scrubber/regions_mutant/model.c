@@ -3,8 +3,8 @@
 #include "base/assert.h"
 #include "core/global/rules.h"
 #include "core/key/key.h"
-#include "global/hold.h"
 #include "proto/arena.h"
+#include "replicator/global/hold.h"
 
 enum {
     KEY_BYTES = 9,

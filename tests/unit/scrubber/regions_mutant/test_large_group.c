@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "env/sim/sim.h"
-#include "global/service.h"
 #include "proto/arena.h"
+#include "replicator/global/service.h"
 #include "scrub/regions/compare.h"
 
 #include <stdio.h>

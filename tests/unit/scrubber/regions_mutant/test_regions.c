@@ -3,8 +3,8 @@
 
 #include "core/key/key.h"
 #include "env/sim/sim.h"
-#include "global/hold.h"
 #include "model.h"
+#include "replicator/global/hold.h"
 
 enum {
     SEEDS = 500,

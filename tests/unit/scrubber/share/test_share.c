@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
-#include "scrub/share/share.h"
+#include "scrubber/share/share.h"
 
 enum {
     SCRUBBERS = 5,

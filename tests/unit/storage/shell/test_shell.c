@@ -3,8 +3,8 @@
  * thread exactly once, with the right result for every row. */
 #include "base/assert.h"
 #include "base/reader.h"
+#include "cluster/route/route_private.h"
 #include "proto/bytes.h"
-#include "route/route_private.h"
 #include "shell.h"
 #include "shell_rights.h"
 

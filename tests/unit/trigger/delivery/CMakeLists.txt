@@ -1,2 +1,2 @@
 tc_test(trigger_delivery LINK trigger DEFS TC_MUTANTS
-    SOURCES ${PROJECT_SOURCE_DIR}/lib/trigger/plan.c ${PROJECT_SOURCE_DIR}/lib/trigger/task.c)
+    SOURCES ${PROJECT_SOURCE_DIR}/lib/stream/trigger/plan.c ${PROJECT_SOURCE_DIR}/lib/stream/trigger/task.c)

@@ -3,7 +3,7 @@
 #ifndef TC_TESTS_TRIGGER_WORLD_H
 #define TC_TESTS_TRIGGER_WORLD_H
 
-#include "trigger/task.h"
+#include "stream/trigger/task.h"
 
 enum {
     TICK_MS = 20,

@@ -5,8 +5,8 @@
 
 #include <cmocka.h>
 
-#include "trigger/event.h"
-#include "trigger/filter.h"
+#include "stream/trigger/event.h"
+#include "stream/trigger/filter.h"
 
 static struct tc_arena arena;
 

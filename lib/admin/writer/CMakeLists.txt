@@ -1,1 +1,0 @@
-tc_library(admin_writer LINK scrub_run core_bucket core_item core_key daemon rpc proto base)

@@ -1,0 +1,16 @@
+/* Create and delete directory trees. */
+#ifndef TC_CLUSTER_ADMIN_DIRECTORY_H
+#define TC_CLUSTER_ADMIN_DIRECTORY_H
+
+#include <stdbool.h>
+
+enum {
+    DIRECTORY_PATH_BYTES_MAX = 1024,
+};
+
+/* Like mkdir -p. Returns false, with errno set, if a directory cannot be created. */
+bool directory_create_all(const char *path);
+/* Like rm -rf. Failures are ignored. */
+void directory_remove_tree(const char *path);
+
+#endif

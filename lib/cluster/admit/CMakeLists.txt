@@ -1,0 +1,2 @@
+find_package(Threads REQUIRED)
+tc_library(cluster_admit LINK rpc daemon daemon_rpc core_bucket core_quota proto base Threads::Threads)

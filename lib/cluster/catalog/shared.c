@@ -1,0 +1,84 @@
+#include "cluster/catalog/shared.h"
+
+#include "env/posix/posix.h"
+
+enum {
+    FIND_MS = 50000,
+    FIND_AFTER_FAILURE_MS = 2000,
+};
+
+void catalog_shared_init(struct catalog_shared *c, struct rpc *rpc, const char *const *seeds,
+                         size_t seed_count) {
+    memset(c, 0, sizeof *c);
+    pthread_mutex_init(&c->lock, NULL);
+    catalog_stores_init(&c->stores, rpc, seeds, seed_count);
+}
+
+void catalog_shared_deinit(struct catalog_shared *c) {
+    catalog_deinit(&c->catalog);
+    catalog_stores_deinit(&c->stores);
+}
+
+void catalog_shared_disconnect(struct catalog_shared *c) {
+    pthread_mutex_lock(&c->lock);
+    catalog_deinit(&c->catalog);
+    pthread_mutex_unlock(&c->lock);
+}
+
+static void find_stores_if_due(struct catalog_shared *c) {
+    const uint64_t pause_ms = c->store_unreachable ? FIND_AFTER_FAILURE_MS : FIND_MS;
+    if (c->found_ms != 0 && posix_mono_ns() / 1000000 < c->found_ms + pause_ms)
+        return;
+    if (catalog_stores_find(&c->stores))
+        catalog_deinit(&c->catalog);
+    c->found_ms = posix_mono_ns() / 1000000;
+    c->store_unreachable = false;
+    if (c->on_stores)
+        c->on_stores(c->user, &c->stores);
+}
+
+/* Takes the lock, whatever the result. TC_EPENDING means that no attempt is made. */
+static tc_err enter(struct catalog_shared *c) {
+    const uint64_t failures = c->failures;
+    pthread_mutex_lock(&c->lock);
+    if (c->closed || c->failures != failures)
+        return TC_EPENDING;
+    find_stores_if_due(c);
+    if (c->catalog.addr_count == 0)
+        TC_TRY(catalog_init(&c->catalog, c->stores.rpc, c->stores.addrs, c->stores.count));
+    return TC_OK;
+}
+
+static tc_err leave(struct catalog_shared *c, tc_err err) {
+    const bool served = err == TC_OK || err == TC_ESTALE;
+    if (served) {
+        c->leader = c->catalog.addrs[c->catalog.leader_index];
+    } else if (err != TC_EPENDING) {
+        c->failures++;
+        c->store_unreachable = true;
+    }
+    pthread_mutex_unlock(&c->lock);
+    return served ? err : TC_EUNAVAILABLE;
+}
+
+tc_err catalog_shared_read(struct catalog_shared *c, const char *kind, const char *first,
+                           const char *last, struct tc_arena *arena,
+                           struct catalog_records *ret_records) {
+    tc_err err = enter(c);
+    if (err == TC_OK)
+        err = catalog_read_between(&c->catalog, kind, tc_slice_str(first), tc_slice_str(last),
+                                   arena, ret_records);
+    return leave(c, err);
+}
+
+tc_err catalog_shared_write(struct catalog_shared *c, const struct system_record *record,
+                            uint64_t expected) {
+    tc_err err = enter(c);
+    return leave(c, err == TC_OK ? catalog_write(&c->catalog, record, expected) : err);
+}
+
+tc_err catalog_shared_delete(struct catalog_shared *c, const char *kind, struct tc_slice name,
+                             uint64_t expected) {
+    tc_err err = enter(c);
+    return leave(c, err == TC_OK ? catalog_delete(&c->catalog, kind, name, expected) : err);
+}

@@ -1,0 +1,255 @@
+#include "cluster/status/status.h"
+
+#include "base/assert.h"
+#include "cluster/status/samples.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+const char *const status_roles[] = {"storage",  "router",     "memds",     "gac",    "archiver",
+                                    "scrubber", "backup",     "autoadmin", "canary", "streams",
+                                    "trigger",  "replicator", "console",   NULL};
+
+void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
+                const char *format, ...) {
+    s->findings = realloc(s->findings, (s->finding_count + 1) * sizeof s->findings[0]);
+    TC_ASSERT(s->findings != NULL);
+    size_t at = is_problem ? status_problem_count(s) : s->finding_count;
+    struct status_finding *f = &s->findings[at];
+    memmove(f + 1, f, (s->finding_count++ - at) * sizeof *f);
+    *f = (struct status_finding){.is_problem = is_problem, .advice = *advice};
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(f->text, sizeof f->text, format, args);
+    va_end(args);
+    for (char *c = f->text; *c; c++) /* it may quote an object store, or a backup's name */
+        if ((unsigned char)*c < ' ' || (unsigned char)*c > '~')
+            *c = '?';
+}
+
+struct status_daemon *status_add_daemon(struct status *s) {
+    s->daemons = reallocarray(s->daemons, s->daemon_count + 1, sizeof *s->daemons);
+    TC_ASSERT(s->daemons != NULL);
+    s->daemons[s->daemon_count] = (struct status_daemon){.err = TC_OK};
+    return &s->daemons[s->daemon_count++];
+}
+
+void status_deinit(struct status *s) {
+    for (size_t i = 0; i < s->daemon_count; i++)
+        if (s->daemons[i].report)
+            tercet__pb__health_reply__free_unpacked(s->daemons[i].report, NULL);
+    free(s->daemons);
+    free(s->findings);
+    tc_arena_deinit(&s->arena);
+    s->replication = NULL;
+    s->daemons = NULL;
+    s->findings = NULL;
+    s->daemon_count = s->finding_count = 0;
+}
+
+size_t status_problem_count(const struct status *s) {
+    size_t count = 0;
+    for (size_t i = 0; i < s->finding_count; i++)
+        count += s->findings[i].is_problem;
+    return count;
+}
+
+struct status_count status_count(const struct status *s, const char *role, const char *zone) {
+    struct status_count count = {0};
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        const struct status_daemon *d = &s->daemons[i];
+        if (strcmp(d->role, role) != 0 || (zone && strcmp(d->zone, zone) != 0))
+            continue;
+        count.expected++;
+        count.responding += d->report != NULL;
+        count.ready += d->report && d->report->ready;
+    }
+    return count;
+}
+
+struct status_range status_range(const struct status *s, const char *metric) {
+    struct status_range r = {.max_node = ""};
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        const char *text = s->daemons[i].report ? s->daemons[i].report->metrics : "";
+        for (struct sample one; samples_next(&text, metric, &one); r.count++) {
+            if (r.count == 0 || one.value < r.min)
+                r.min = one.value;
+            if (r.count == 0 || one.value > r.max) {
+                r.max = one.value;
+                r.max_node = s->daemons[i].node;
+            }
+            r.sum += one.value;
+        }
+    }
+    return r;
+}
+
+/* ---- problems */
+
+static void check_responds(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice
+        down = {"TercetDaemonDown", "Start the daemon, or check its log for why it exited.",
+                "docs/runbooks/daemon-down.md"},
+        node_down = {"TercetDaemonDown",
+                     "Start the storage node, or replace its machine if it is lost.",
+                     "docs/runbooks/lost-node.md"},
+        old = {"", "Finish the upgrade; until then, use `tercet nodes` and `tercet heal`.",
+               "docs/operating/deployment.md"};
+    if (d->err == TC_EUNSUPPORTED)
+        status_add(s, true, &old, "%s runs a release that cannot report its health", d->node);
+    else if (d->report == NULL)
+        status_add(s, true, strcmp(d->role, "storage") == 0 ? &node_down : &down,
+                   "%s does not respond at %s: %s", d->node, d->address,
+                   d->err == TC_EUNAVAILABLE ? "no connection" : tc_err_text(d->err));
+}
+
+/* A cluster can do without these, and the scrubber may run the jobs. */
+static bool is_optional(const char *role) {
+    return strcmp(role, "gac") == 0 || strcmp(role, "canary") == 0 || strcmp(role, "backup") == 0 ||
+           strcmp(role, "streams") == 0 || strcmp(role, "trigger") == 0 ||
+           strcmp(role, "replicator") == 0 || strcmp(role, "console") == 0;
+}
+
+static void check_roles(struct status *s) {
+    static const struct status_advice
+        gone = {"TercetKindGone", "Start a daemon of this role.", "docs/runbooks/daemon-down.md"},
+        unknown = {"",
+                   "Run `tercet init DIRECTORY` and the commands that it prints, and then run "
+                   "`tercet status` without --storage.",
+                   "docs/operating/deployment.md"},
+        unlisted = {"", "List the daemons in the console's --daemons-file.",
+                    "docs/operating/console.md"};
+    if (!s->is_complete) {
+        status_add(s, true, s->is_console ? &unlisted : &unknown,
+                   "only storage nodes were checked: there is no list of daemons");
+        return;
+    }
+    for (const char *const *role = status_roles; *role; role++) {
+        struct status_count count = status_count(s, *role, NULL);
+        if (count.responding == 0 && (count.expected > 0 || !is_optional(*role)))
+            status_add(s, true, &gone, "no %s is running", *role);
+    }
+}
+
+static bool is_zero_everywhere(const struct status *s, const char *metric) {
+    struct status_range r = status_range(s, metric);
+    return r.count > 0 && r.max == 0;
+}
+
+static void check_services(struct status *s) {
+    static const struct status_advice
+        unserved = {"TercetNothingServed", "Check that storage nodes in two zones are running.",
+                    "docs/runbooks/failing-requests.md"},
+        no_admin = {"TercetNoAutoadmin", "Check that an autoadmin reaches the storage nodes.",
+                    "docs/runbooks/daemon-down.md"},
+        no_jobs = {"TercetNoJobRunner",
+                   "Start tercet-backup, or check its log for why it is waiting.",
+                   "docs/runbooks/job-stalled.md"};
+    if (is_zero_everywhere(s, "tercet_router_serving"))
+        status_add(s, true, &unserved, "no router reaches a storage leader, so nothing is served");
+    if (is_zero_everywhere(s, "tercet_autoadmin_holder"))
+        status_add(s, true, &no_admin, "no autoadmin is active, so lost replicas are not replaced");
+    if (is_zero_everywhere(s, "tercet_scrubber_jobs_enabled") &&
+        status_count(s, "backup", NULL).ready == 0)
+        status_add(s, true, &no_jobs, "no daemon runs backups, restores, exports and imports");
+}
+
+static void check_ready(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice unready = {"TercetDaemonNotReady",
+                                                 "Fix the cause that the daemon reports.",
+                                                 "docs/runbooks/daemon-down.md"};
+    if (d->report && !d->report->ready)
+        status_add(s, true, &unready, "%s is not ready: %s", d->node, d->report->why_not_ready);
+}
+
+/* The endpoint and the path of a directory may differ between machines, but not bucket and prefix.
+ */
+static void check_same_archive(struct status *s) {
+    static const struct status_advice split = {
+        "", "Stop the daemons with the wrong --archive, and correct it.",
+        "docs/runbooks/archive-down.md"};
+    const struct status_daemon *first = NULL;
+    for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++) {
+        if (d->report == NULL || strncmp(d->report->archive, "s3://", 5) != 0)
+            continue;
+        first = first ? first : d;
+        const char *ours = d->report->archive, *theirs = first->report->archive;
+        struct tc_slice a = tc_slice(theirs, strcspn(theirs, "?")),
+                        b = tc_slice(ours, strcspn(ours, "?"));
+        if (!tc_slice_eq(a, b))
+            status_add(s, true, &split, "%s uses the archive %.*s, but %s uses %.*s", first->node,
+                       TC_SLICE_ARGS(a), d->node, TC_SLICE_ARGS(b));
+    }
+}
+
+static void check_config(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice
+        broken = {"", "Correct the file before the daemon restarts.",
+                  "docs/operating/deployment.md"},
+        pending = {"", "Restart the daemon; restart storage nodes one at a time.",
+                   "docs/operating/deployment.md"};
+    if (d->report && d->report->config_problem[0])
+        status_add(s, true, &broken, "%s would fail to restart with its current configuration: %s",
+                   d->node, d->report->config_problem);
+    if (d->report && d->report->pending_options[0])
+        status_add(s, false, &pending, "%s has changed settings that are not in effect: %s",
+                   d->node, d->report->pending_options);
+}
+
+/* ---- warnings */
+
+/* One console is enough, because no request depends on it. */
+static void warn_of_single_instances(struct status *s) {
+    static const struct status_advice single = {
+        "",
+        "Add a second instance. `tercet init` does so if the archive and the buckets are on S3; in "
+        "Compose, use --scale.",
+        "docs/operating/deployment.md"};
+    for (const char *const *role = status_roles; *role && s->is_complete && !s->is_local; role++)
+        if (status_count(s, *role, NULL).expected == 1 && strcmp(*role, "console") != 0)
+            status_add(s, false, &single, "there is only one %s, so it cannot fail over", *role);
+}
+
+static void warn_of_mixed_versions(struct status *s) {
+    static const struct status_advice mixed = {"", "Finish the upgrade, or roll it back.",
+                                               "docs/operating/deployment.md"};
+    const struct status_daemon *first = NULL;
+    for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++) {
+        if (d->report == NULL)
+            continue;
+        first = first ? first : d;
+        if (strcmp(d->report->version, first->report->version) == 0)
+            continue;
+        status_add(s, false, &mixed, "%s runs %s, but %s runs %s", first->node,
+                   first->report->version, d->node, d->report->version);
+        return;
+    }
+}
+
+static void warn_of_public_secret(struct status *s) {
+    static const struct status_advice open = {
+        "", "Set `auth = strict` and a credentials file for the routers.",
+        "docs/operating/deployment.md"};
+    struct status_range r = status_range(s, "tercet_router_public_secret");
+    if (r.max > 0)
+        status_add(s, false, &open,
+                   "%s accepts clients from other machines with a publicly known secret",
+                   r.max_node);
+}
+
+void status_check(struct status *s) {
+    for (size_t i = 0; i < s->daemon_count; i++)
+        check_responds(s, &s->daemons[i]);
+    check_roles(s);
+    check_same_archive(s);
+    status_check_reports(s);
+    check_services(s);
+    for (size_t i = 0; i < s->daemon_count; i++)
+        check_ready(s, &s->daemons[i]);
+    for (size_t i = 0; i < s->daemon_count; i++)
+        check_config(s, &s->daemons[i]);
+    warn_of_single_instances(s);
+    warn_of_mixed_versions(s);
+    warn_of_public_secret(s);
+}

@@ -1,0 +1,1 @@
+tc_library(engine_intake LINK engine_archive objstore_encrypted objstore core_paxos base)

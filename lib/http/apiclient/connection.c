@@ -1,0 +1,175 @@
+#include "http/apiclient/connection.h"
+
+#include "base/assert.h"
+#include "core/json/json.h"
+#include "http/sigv4/sigv4.h"
+
+#include <curl/curl.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define JSON_TYPE "application/x-amz-json-1.0"
+#define FORM_TYPE "application/x-www-form-urlencoded"
+
+enum {
+    FAULT_DEPTH = 16,
+};
+
+static size_t append_response(char *data, size_t size, size_t count, void *user) {
+    struct client_connection *c = user;
+    if (c->response->len + size * count > c->response_bytes_max)
+        return 0;
+    tc_buf_append(c->response, data, size * count);
+    return size * count;
+}
+
+tc_err client_connection_open(struct client_connection *c) {
+    TC_ASSERT(c->curl == NULL);
+    c->curl = curl_easy_init();
+    if (c->curl == NULL)
+        return TC_ENOMEM;
+    curl_easy_setopt(c->curl, CURLOPT_URL, c->target.endpoint);
+    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, append_response);
+    curl_easy_setopt(c->curl, CURLOPT_WRITEDATA, c);
+    curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, (long)c->timeout_ms);
+    curl_easy_setopt(c->curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(c->curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    if (c->target.ca)
+        curl_easy_setopt(c->curl, CURLOPT_CAINFO, c->target.ca);
+    return TC_OK;
+}
+
+void client_connection_close(struct client_connection *c) {
+    if (c->curl)
+        curl_easy_cleanup(c->curl);
+    curl_slist_free_all(c->headers);
+    c->curl = c->headers = NULL;
+}
+
+void client_connection_add_header(struct client_connection *c, const char *name,
+                                  struct tc_slice value) {
+    struct tc_buf line = {0};
+    tc_buf_printf(&line, "%s:%s%.*s", name, value.len ? " " : "", TC_SLICE_ARGS(value));
+    tc_buf_append_u8(&line, 0);
+    c->headers = curl_slist_append(c->headers, (const char *)line.data);
+    TC_ASSERT(c->headers != NULL);
+    tc_buf_deinit(&line);
+}
+
+static struct tc_slice host_of(const char *endpoint) {
+    const char *scheme_end = strstr(endpoint, "://"),
+               *host = scheme_end ? scheme_end + 3 : endpoint;
+    return tc_slice(host, strcspn(host, "/"));
+}
+
+const char *client_api_of(const char *operation) {
+    static const char *const streams[] = {"ListStreams", "DescribeStream", "GetShardIterator",
+                                          "GetRecords"};
+    for (size_t i = 0; i < sizeof streams / sizeof streams[0]; i++)
+        if (strcmp(operation, streams[i]) == 0)
+            return "DynamoDBStreams_20120810";
+    return "DynamoDB_20120810";
+}
+
+tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
+                                 const char *operation, struct tc_slice body, uint64_t now_s) {
+    char target[96];
+    (void)snprintf(target, sizeof target, "%s%s.%s",
+                   c->target.explain_principal ? CLIENT_EXPLAIN_PREFIX : "",
+                   client_api_of(operation), operation);
+    const struct client_request request = {"dynamodb", target, body};
+    return client_connection_prepare_request(c, signer, &request, now_s);
+}
+
+tc_err client_connection_prepare_request(struct client_connection *c, struct sigv4 *signer,
+                                         const struct client_request *r, uint64_t now_s) {
+    const struct client_target *t = &c->target;
+    const struct tc_slice body = r->body.len ? r->body : TC_SLICE_LIT(""); /* NULL reads stdin */
+    const char *const fields[][2] = {
+        {"Content-Type", r->target ? JSON_TYPE : FORM_TYPE},
+        {"X-Amz-Target", r->target},
+        {"X-Amz-Security-Token", t->token},
+        {"X-Amz-Tercet-Own-Region", t->means_endpoint ? "true" : NULL},
+        {"X-Amz-Tercet-Principal", t->explain_principal},
+        {"X-Amz-Tercet-Source-Ip", t->explain_source_ip},
+    };
+    struct sigv4_header headers[1 + sizeof fields / sizeof *fields];
+    size_t count = 0;
+    headers[count++] = (struct sigv4_header){TC_SLICE_LIT("Host"), host_of(t->endpoint)};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        if (fields[i][1])
+            headers[count++] =
+                (struct sigv4_header){tc_slice_str(fields[i][0]), tc_slice_str(fields[i][1])};
+    const struct sigv4_request request = {.method = TC_SLICE_LIT("POST"),
+                                          .path = TC_SLICE_LIT("/"),
+                                          .headers = headers,
+                                          .header_count = count,
+                                          .body = body};
+    const struct sigv4_sign_params params = {
+        .request = &request,
+        .credentials = {tc_slice_str(t->key_id), tc_slice_str(t->secret)},
+        .region = tc_slice_str(t->region),
+        .service = tc_slice_str(r->service),
+        .now_s = now_s};
+    struct sigv4_signature signature = {0};
+    tc_err err = sigv4_sign(signer, &params, &signature);
+
+    curl_slist_free_all(c->headers);
+    c->headers = NULL;
+    for (size_t i = 0; i < count; i++)
+        client_connection_add_header(c, (const char *)headers[i].name.data, headers[i].value);
+    client_connection_add_header(c, "X-Amz-Date", tc_slice_str(signature.amz_date));
+    client_connection_add_header(c, "Authorization", tc_slice_str(signature.authorization));
+    client_connection_add_header(c, "Expect",
+                                 TC_SLICE_LIT("")); /* do not wait for "100 Continue" */
+    tc_buf_clear(c->response);
+    curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, c->headers);
+    curl_easy_setopt(c->curl, CURLOPT_POSTFIELDS, (const char *)body.data);
+    curl_easy_setopt(c->curl, CURLOPT_POSTFIELDSIZE, (long)body.len);
+    return err;
+}
+
+struct client_fault client_fault_parse(struct tc_slice response) {
+    struct client_fault f = {"", ""};
+    struct tc_arena arena = {0};
+    struct json_reader r = json_reader(response, &arena, FAULT_DEPTH);
+    bool more = json_object_begin(&r) == TC_OK;
+    struct tc_slice key, text;
+    while (more && json_object_next(&r, &more, &key) == TC_OK && more) {
+        if (json_peek(&r) != JSON_STRING) {
+            if (json_skip(&r) != TC_OK)
+                break;
+            continue;
+        }
+        if (json_string(&r, &text) != TC_OK)
+            break;
+        if (tc_slice_eq(key, TC_SLICE_LIT("__type"))) {
+            const uint8_t *hash = memchr(text.data, '#', text.len);
+            struct tc_slice name =
+                hash ? tc_slice_from(text, (size_t)(hash - text.data) + 1) : text;
+            (void)snprintf(f.name, sizeof f.name, "%.*s", TC_SLICE_ARGS(name));
+        } else if (tc_slice_eq(key, TC_SLICE_LIT("message")) ||
+                   tc_slice_eq(key, TC_SLICE_LIT("Message"))) {
+            (void)snprintf(f.text, sizeof f.text, "%.*s", TC_SLICE_ARGS(text));
+        }
+    }
+    tc_arena_deinit(&arena);
+
+    return f;
+}
+
+static const char *getenv_or(const char *name, const char *otherwise) {
+    const char *value = getenv(name);
+    return value && value[0] ? value : otherwise;
+}
+
+void client_target_init(struct client_target *t) {
+    const char *region = getenv_or("AWS_REGION", getenv_or("AWS_DEFAULT_REGION", NULL));
+    const char *endpoint = getenv_or("AWS_ENDPOINT_URL", "http://127.0.0.1:8000");
+    *t = (struct client_target){.endpoint = getenv_or("AWS_ENDPOINT_URL_DYNAMODB", endpoint),
+                                .region = region ? region : "us-east-1",
+                                .means_endpoint = region == NULL,
+                                .key_id = getenv_or("AWS_ACCESS_KEY_ID", "tercet"),
+                                .secret = getenv_or("AWS_SECRET_ACCESS_KEY", "tercet-local-secret"),
+                                .token = getenv_or("AWS_SESSION_TOKEN", NULL)};
+}

@@ -1,0 +1,1 @@
+tc_library(jobs_queue LINK core_plan base)

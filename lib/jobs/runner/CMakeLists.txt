@@ -1,0 +1,1 @@
+tc_library(jobs_runner LINK jobs_queue jobs_bulk jobs_changes jobs_schedule restore_copy restore_history scrub_run core_plan core_json transfer schema env_posix catalog daemon daemon_archive daemon_rpc rpc proto base)

@@ -1,0 +1,1 @@
+tc_library(jobs_schedule LINK schema proto base)

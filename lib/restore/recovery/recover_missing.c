@@ -1,0 +1,60 @@
+/* Compares the groups that the catalog lists with those that the storage nodes have. */
+#include "cluster/admin/records.h"
+#include "restore/recovery/recover_plan.h"
+
+#include <stdlib.h>
+
+static bool is_serving(Tercet__Pb__TableStatus status) {
+    return status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE ||
+           status == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
+}
+
+static void add_groups(Tercet__Pb__TableStatus status, const uint64_t *group_ids, size_t count,
+                       struct recover_listing *out) {
+    if (status == TERCET__PB__TABLE_STATUS__TABLE_CREATING)
+        tc_buf_append(&out->creating, group_ids, count * sizeof *group_ids);
+    else if (is_serving(status))
+        tc_buf_append(&out->active, group_ids, count * sizeof *group_ids);
+}
+
+static void add_table(struct tc_slice data, struct recover_listing *out) {
+    Tercet__Pb__TableDescriptor *d =
+        tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
+    if (d == NULL)
+        return;
+    add_groups(d->status, d->group_ids, d->n_group_ids, out);
+    for (size_t i = 0; i < d->n_indexes; i++)
+        add_groups(is_serving(d->status) ? d->indexes[i]->status : d->status,
+                   d->indexes[i]->group_ids, d->indexes[i]->n_group_ids, out);
+    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+}
+
+void recover_list_groups(struct cluster *c, const struct groups *g, struct recover_listing *out) {
+    struct records r = {0};
+    if (records_open(&r, c, g) == TC_OK)
+        for (size_t i = 0; i < r.tables.count; i++)
+            add_table(r.tables.at[i].data, out);
+    records_close(&r);
+}
+
+void recover_listing_deinit(struct recover_listing *l) {
+    tc_buf_deinit(&l->active);
+    tc_buf_deinit(&l->creating);
+}
+
+size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids) {
+    struct recover_listing listing = {0};
+    const uint64_t system = SYSTEM_GID;
+    size_t count = 0;
+    if (groups_find(g, SYSTEM_GID) == NULL)
+        tc_buf_append(&listing.active, &system, sizeof system);
+    else
+        recover_list_groups(c, g, &listing);
+    const uint64_t *listed = (const uint64_t *)(const void *)listing.active.data;
+    *ret_group_ids = calloc(listing.active.len / sizeof *listed + 1, sizeof *listed);
+    for (size_t i = 0; *ret_group_ids && i < listing.active.len / sizeof *listed; i++)
+        if (groups_find(g, listed[i]) == NULL)
+            (*ret_group_ids)[count++] = listed[i];
+    recover_listing_deinit(&listing);
+    return count;
+}

@@ -1,0 +1,178 @@
+#include "stream/trigger/consumer.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "stream/trigger/json.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#define GAP_END_MARKER "AFTER_SEQUENCE_NUMBER "
+
+enum {
+    MESSAGE_BYTES = 512,
+    SECOND_DIGITS_MAX = 11,
+    MICROSECOND_DIGITS = 6,
+};
+
+void trigger_format_time(uint64_t time_s, char ret_text[TRIGGER_TIME_BYTES]) {
+    const time_t t = (time_t)time_s;
+    struct tm tm;
+    if (!gmtime_r(&t, &tm) || !strftime(ret_text, TRIGGER_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &tm))
+        ret_text[0] = '\0';
+}
+
+void trigger_stream_arn(const char *region, const char *table, uint64_t capture_id,
+                        char ret_arn[TRIGGER_ARN_BYTES]) {
+    char label[TRIGGER_TIME_BYTES];
+    trigger_format_time(capture_id / 1000, label);
+    snprintf(ret_arn, TRIGGER_ARN_BYTES, "arn:aws:dynamodb:%s:000000000000:table/%s/stream/%s.%03u",
+             region, table, label, (unsigned)(capture_id % 1000));
+}
+
+/* Copy a string that may be absent or null. Returns false if it is present but unusable. */
+static bool copy_optional(struct tc_slice object, const char *name, char *ret_text, size_t size) {
+    struct tc_slice value = trigger_json_get(object, name);
+    return trigger_json_copy(value, ret_text, size) || value.len == 0 ||
+           trigger_json_type(value) == JSON_NULL;
+}
+
+/* ---- DescribeStream */
+
+void trigger_put_describe(struct tc_buf *out, const char *arn, const char *after,
+                          const char *parent) {
+    trigger_json_put(out, "{\"StreamArn\":", arn);
+    if (after[0])
+        trigger_json_put(out, ",\"ExclusiveStartShardId\":", after);
+    if (parent[0])
+        trigger_json_put(out, ",\"ShardFilter\":{\"Type\":\"CHILD_SHARDS\",\"ShardId\":", parent);
+    tc_buf_append_str(out, parent[0] ? "}}" : "}");
+}
+
+static bool parse_shard(struct tc_slice json, struct trigger_shard_info *ret) {
+    return trigger_json_copy(trigger_json_get(json, "ShardId"), ret->id, sizeof ret->id) &&
+           copy_optional(json, "ParentShardId", ret->parent, sizeof ret->parent) &&
+           copy_optional(trigger_json_get(json, "SequenceNumberRange"), "EndingSequenceNumber",
+                         ret->last.text, sizeof ret->last.text);
+}
+
+tc_err trigger_parse_listing(struct tc_slice response, struct trigger_listing *ret) {
+    struct tc_slice stream = trigger_json_get(trigger_json_document(response), "StreamDescription");
+    struct tc_slice status = trigger_json_get(stream, "StreamStatus");
+    struct tc_slice shards = trigger_json_get(stream, "Shards");
+    ret->count = 0;
+    ret->enabling = tc_slice_eq(status, TC_SLICE_LIT("\"ENABLING\""));
+    ret->disabled = tc_slice_eq(status, TC_SLICE_LIT("\"DISABLED\""));
+    bool valid = trigger_json_type(shards) == JSON_ARRAY &&
+                 copy_optional(stream, "LastEvaluatedShardId", ret->after, sizeof ret->after);
+    struct tc_arena arena = {0};
+    struct trigger_json_cursor c = trigger_json_open(shards, &arena);
+    while (valid && trigger_json_next(&c))
+        valid = ret->count < TRIGGER_PAGE_SHARDS_MAX &&
+                parse_shard(c.value, &ret->shards[ret->count++]);
+    tc_arena_deinit(&arena);
+    return valid ? TC_OK : TC_EINVAL;
+}
+
+/* ---- GetShardIterator */
+
+void trigger_put_locate(struct tc_buf *out, const char *arn, const char *shard_id,
+                        const struct trigger_position *position) {
+    trigger_json_put(out, "{\"StreamArn\":", arn);
+    trigger_json_put(out, ",\"ShardId\":", shard_id);
+    tc_buf_append_str(out, ",\"ShardIteratorType\":");
+    if (position->after.text[0])
+        trigger_json_put(out,
+                         "\"AFTER_SEQUENCE_NUMBER\",\"SequenceNumber\":", position->after.text);
+    else if (position->latest)
+        tc_buf_append_str(out, "\"LATEST\"");
+    else
+        tc_buf_printf(out, "\"AT_TIMESTAMP\",\"Timestamp\":%" PRIu64, position->time_s);
+    tc_buf_append_str(out, "}");
+}
+
+tc_err trigger_parse_iterator(struct tc_slice response, char ret_iterator[TRIGGER_ITERATOR_BYTES]) {
+    struct tc_slice value = trigger_json_get(trigger_json_document(response), "ShardIterator");
+    return trigger_json_copy(value, ret_iterator, TRIGGER_ITERATOR_BYTES) ? TC_OK : TC_EINVAL;
+}
+
+/* ---- GetRecords */
+
+struct trigger_sequence trigger_parse_gap_end(struct tc_slice response) {
+    struct trigger_sequence end = {0};
+    const struct tc_slice value = trigger_json_get(trigger_json_document(response), "message");
+    char message[MESSAGE_BYTES];
+    const char *marker =
+        trigger_json_copy(value, message, sizeof message) ? strstr(message, GAP_END_MARKER) : NULL;
+    const char *number = marker ? marker + strlen(GAP_END_MARKER) : "";
+    const size_t len = strspn(number, "0123456789");
+    if (len < sizeof end.text)
+        memcpy(end.text, number, len);
+    return end;
+}
+
+bool trigger_is_gap_end_unknown(struct tc_slice response) {
+    const struct tc_slice error = trigger_json_document(response);
+    return trigger_json_get(error, "TercetShardEnded").len == 0 &&
+           tc_slice_eq(trigger_json_get(error, "message"),
+                       TC_SLICE_LIT("\"The data you are trying to access has been trimmed\""));
+}
+
+void trigger_put_read(struct tc_buf *out, const char *iterator) {
+    trigger_json_put(out, "{\"ShardIterator\":", iterator);
+    tc_buf_append_str(out, "}");
+}
+
+/* Append `width` decimal digits to *value, padding `digits` with zeros on the right. */
+static bool append_digits(uint64_t *value, struct tc_slice digits, size_t width) {
+    for (size_t i = 0; i < width; i++) {
+        uint8_t c = i < digits.len ? digits.data[i] : '0';
+        if (c < '0' || c > '9')
+            return false;
+        *value = *value * 10 + (uint64_t)(c - '0');
+    }
+    return digits.len <= width;
+}
+
+static bool parse_time(struct tc_slice text, uint64_t *ret_us) {
+    struct tc_slice seconds = tc_slice_cut(&text, '.');
+    *ret_us = 0;
+    return seconds.len > 0 && seconds.len <= SECOND_DIGITS_MAX &&
+           append_digits(ret_us, seconds, seconds.len) &&
+           append_digits(ret_us, text, MICROSECOND_DIGITS);
+}
+
+static bool parse_record(struct tc_slice json, struct trigger_record *ret) {
+    struct tc_slice change = trigger_json_get(json, "dynamodb");
+    struct tc_slice keys = trigger_json_get(change, "Keys");
+    *ret = (struct trigger_record){.json = json, .key_hash = tc_hash64(keys, 0)};
+    return trigger_json_type(keys) == JSON_OBJECT &&
+           parse_time(trigger_json_get(change, "ApproximateCreationDateTime"), &ret->time_us) &&
+           trigger_json_copy(trigger_json_get(change, "SequenceNumber"), ret->sequence.text,
+                             sizeof ret->sequence.text);
+}
+
+tc_err trigger_parse_page(struct tc_slice response, struct tc_arena *arena,
+                          struct trigger_page *ret) {
+    struct tc_slice page = trigger_json_document(response);
+    struct tc_slice records = trigger_json_get(page, "Records");
+    ret->records = NULL;
+    ret->count = 0;
+    if (trigger_json_type(records) != JSON_ARRAY ||
+        !copy_optional(page, "NextShardIterator", ret->next, sizeof ret->next))
+        return TC_EINVAL;
+    for (struct trigger_json_cursor c = trigger_json_open(records, arena); trigger_json_next(&c);) {
+        if (ret->records == NULL)
+            ret->records = tc_arena_alloc(arena, TRIGGER_PAGE_RECORDS_MAX * sizeof *ret->records);
+        TC_ASSERT(ret->records != NULL);
+        if (ret->count == TRIGGER_PAGE_RECORDS_MAX ||
+            !parse_record(c.value, &ret->records[ret->count++]))
+            return TC_EINVAL;
+    }
+    return TC_OK;
+}
+
+struct tc_slice trigger_record_keys(const struct trigger_record *r) {
+    return trigger_json_get(trigger_json_get(r->json, "dynamodb"), "Keys");
+}

@@ -1,0 +1,191 @@
+#include "stream/trigger/event.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/minmax.h"
+#include "stream/trigger/definition.h"
+#include "stream/trigger/json.h"
+
+#include <inttypes.h>
+
+struct tc_slice trigger_respell_identity(struct tc_slice record, struct tc_arena *arena) {
+    static const char identity[] =
+        "{\"type\":\"Service\",\"principalId\":\"dynamodb.amazonaws.com\"}";
+    struct tc_slice old = trigger_json_get(record, "userIdentity");
+    if (trigger_json_type(old) != JSON_OBJECT)
+        return record;
+    struct tc_buf text = {0};
+    size_t offset = (size_t)(old.data - record.data);
+    tc_buf_append(&text, record.data, offset);
+    tc_buf_append_str(&text, identity);
+    tc_buf_append_slice(&text, tc_slice_from(record, offset + old.len));
+    record = tc_arena_dup(arena, tc_buf_slice(&text));
+    TC_ASSERT(record.data != NULL);
+    tc_buf_deinit(&text);
+    return record;
+}
+
+/* ---- webhooks */
+
+void trigger_put_record(struct tc_buf *out, const struct trigger_record *r, const char *arn) {
+    TC_ASSERT(r->json.len > 2 && r->json.data[r->json.len - 1] == '}');
+    tc_buf_append(out, r->json.data, r->json.len - 1);
+    trigger_json_put(out, ",\"eventSourceARN\":", arn);
+    tc_buf_append_str(out, "}");
+}
+
+void trigger_put_event(struct tc_buf *out, struct trigger_batch batch, const char *arn) {
+    tc_buf_append_str(out, "{\"Records\":[");
+    for (size_t i = 0; i < batch.count; i++) {
+        tc_buf_append_str(out, i ? "," : "");
+        trigger_put_record(out, &batch.records[i], arn);
+    }
+    tc_buf_append_str(out, "]}");
+}
+
+/* An identifier that is not in the batch gives 0, so that the whole batch fails. */
+static size_t position_of(struct tc_slice identifier, struct trigger_batch batch) {
+    struct trigger_sequence wanted;
+    (void)trigger_json_copy(identifier, wanted.text, sizeof wanted.text);
+    for (size_t low = 0, high = batch.count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        int order = strcmp(batch.records[middle].sequence.text, wanted.text);
+        if (order == 0)
+            return middle;
+        if (order < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return 0;
+}
+
+size_t trigger_webhook_acknowledged(struct tc_slice response, struct trigger_batch batch) {
+    const struct tc_slice byte_order_mark = TC_SLICE_LIT("\xef\xbb\xbf");
+    if (tc_slice_has_prefix(response, byte_order_mark))
+        response = tc_slice_from(response, byte_order_mark.len);
+    if (trigger_json_type(response) != JSON_OBJECT)
+        return batch.count;
+    if (trigger_json_document(response).len == 0)
+        return 0;
+    struct tc_slice failures = trigger_json_get(response, "batchItemFailures");
+    enum json_type type = trigger_json_type(failures);
+    if (type != JSON_ARRAY)
+        return type == JSON_END || type == JSON_NULL ? batch.count : 0;
+    size_t count = batch.count;
+    struct tc_arena arena = {0};
+    for (struct trigger_json_cursor c = trigger_json_open(failures, &arena); trigger_json_next(&c);)
+        count = min_u64(count, position_of(trigger_json_get(c.value, "itemIdentifier"), batch));
+    tc_arena_deinit(&arena);
+    return count;
+}
+
+/* ---- Kinesis */
+
+/* Append a member of `object` and a comma. Returns false if there is no such member. */
+static bool copy_member(struct tc_buf *out, struct tc_slice object, const char *name) {
+    struct tc_slice value = trigger_json_get(object, name);
+    if (value.len == 0)
+        return false;
+    json_put_key(out, name);
+    tc_buf_append_slice(out, value);
+    tc_buf_append_str(out, ",");
+    return true;
+}
+
+static void put_kinesis_data(struct tc_buf *out, const struct trigger_record *r,
+                             const struct trigger_kinesis_format *format) {
+    static const char *const outer[] = {"awsRegion", "eventID", "eventName"};
+    static const char *const inner[] = {"Keys", "NewImage", "OldImage", "SizeBytes"};
+    tc_buf_append_str(out, "{");
+    for (size_t i = 0; i < sizeof outer / sizeof *outer; i++)
+        (void)copy_member(out, r->json, outer[i]);
+    if (!copy_member(out, r->json, "userIdentity"))
+        tc_buf_append_str(out, "\"userIdentity\":null,");
+    trigger_json_put(out, "\"recordFormat\":\"application/json\",\"tableName\":", format->table);
+    tc_buf_append_str(out, ",\"dynamodb\":{");
+    struct tc_slice change = trigger_json_get(r->json, "dynamodb");
+    for (size_t i = 0; i < sizeof inner / sizeof *inner; i++)
+        (void)copy_member(out, change, inner[i]);
+    if (format->microseconds)
+        tc_buf_append_str(out, "\"ApproximateCreationDateTimePrecision\":\"MICROSECOND\",");
+    json_put_key(out, "ApproximateCreationDateTime");
+    json_put_u64(out, format->microseconds ? r->time_us : r->time_us / 1000);
+    tc_buf_append_str(out, "},\"eventSource\":\"aws:dynamodb\"}");
+}
+
+void trigger_put_kinesis(struct tc_buf *out, struct trigger_batch batch,
+                         const struct trigger_kinesis_format *format) {
+    struct tc_buf data = {0};
+    /* Only the ARN selects the account, but some compatible servers know only the name. Tercet's
+     * own account does not exist in AWS, so it stands for the account of the access key. */
+    tc_buf_append_u8(out, '{');
+    if (strstr(format->arn, ":000000000000:stream/") == NULL) {
+        trigger_json_put(out, "\"StreamARN\":", format->arn);
+        tc_buf_append_u8(out, ',');
+    }
+    tc_buf_append_str(out, "\"StreamName\":");
+    json_put_string(out, trigger_kinesis_arn(format->arn).stream);
+    tc_buf_append_str(out, ",\"Records\":[");
+    for (size_t i = 0; i < batch.count; i++) {
+        tc_buf_clear(&data);
+        put_kinesis_data(&data, &batch.records[i], format);
+        tc_buf_printf(out, "%s{\"PartitionKey\":\"%016" PRIX64 "\",\"Data\":", i ? "," : "",
+                      batch.records[i].key_hash);
+        json_put_base64(out, tc_buf_slice(&data));
+        tc_buf_append_str(out, "}");
+    }
+    tc_buf_append_str(out, "]}");
+    tc_buf_deinit(&data);
+}
+
+size_t trigger_kinesis_acknowledged(struct tc_slice response, struct trigger_batch batch,
+                                    bool *ret_stored, struct tc_slice *ret_code) {
+    struct tc_arena arena = {0};
+    struct trigger_json_cursor c =
+        trigger_json_open(trigger_json_get(trigger_json_document(response), "Records"), &arena);
+    size_t count = 0, leading = 0;
+    *ret_code = TC_SLICE_EMPTY;
+    for (; count < batch.count && trigger_json_next(&c); count++) {
+        const struct tc_slice code = trigger_json_get(c.value, "ErrorCode");
+        const bool failed = trigger_json_text(code, &arena).len > 0;
+        ret_stored[count] =
+            !failed &&
+            trigger_json_type(trigger_json_get(c.value, "SequenceNumber")) == JSON_STRING;
+        if (failed && ret_code->len == 0)
+            *ret_code = code;
+    }
+    if (count < batch.count || trigger_json_next(&c)) /* results are matched by their position */
+        memset(ret_stored, 0, batch.count * sizeof *ret_stored);
+    while (leading < batch.count && ret_stored[leading])
+        leading++;
+    tc_arena_deinit(&arena);
+    return leading;
+}
+
+/* ---- the failure destination */
+
+static void put_time(struct tc_buf *out, const char *name, uint64_t time_s) {
+    char text[TRIGGER_TIME_BYTES];
+    trigger_format_time(time_s, text);
+    tc_buf_printf(out, ",\"%s\":\"%sZ\"", name, text);
+}
+
+void trigger_put_failure(struct tc_buf *out, struct trigger_batch batch,
+                         const struct trigger_failure *f) {
+    TC_ASSERT(batch.count > 0);
+    const struct trigger_record *first = batch.records, *last = first + batch.count - 1;
+    uint64_t id = tc_hash64(tc_slice_str(first->sequence.text), tc_hash64(tc_slice_str(f->arn), 0));
+    tc_buf_printf(out, "{\"requestContext\":{\"requestId\":\"%016" PRIx64 "\"", id);
+    trigger_json_put(out, ",\"functionArn\":", f->trigger);
+    trigger_json_put(out, ",\"condition\":", f->condition);
+    tc_buf_printf(out, ",\"approximateInvokeCount\":%" PRIu32 "},\"version\":\"1.0\"", f->attempts);
+    put_time(out, "timestamp", f->wall_ms / 1000);
+    trigger_json_put(out, ",\"DDBStreamBatchInfo\":{\"shardId\":", f->shard_id);
+    trigger_json_put(out, ",\"startSequenceNumber\":", first->sequence.text);
+    trigger_json_put(out, ",\"endSequenceNumber\":", last->sequence.text);
+    put_time(out, "approximateArrivalOfFirstRecord", first->time_us / 1000000);
+    put_time(out, "approximateArrivalOfLastRecord", last->time_us / 1000000);
+    trigger_json_put(out, ",\"streamArn\":", f->arn);
+    tc_buf_printf(out, ",\"batchSize\":%zu}}", batch.count);
+}

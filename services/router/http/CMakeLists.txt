@@ -1,5 +1,0 @@
-find_package(OpenSSL 3.0 REQUIRED)
-find_package(Threads REQUIRED)
-find_package(ZLIB REQUIRED)
-tc_library(router_http LINK env_posix base OpenSSL::SSL Threads::Threads ZLIB::ZLIB)
-target_include_directories(router_http PUBLIC ${PROJECT_SOURCE_DIR}/services)

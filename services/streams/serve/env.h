@@ -1,0 +1,50 @@
+/* The I/O and clocks that the stream service uses (streams/serve/service.h).
+ *
+ * Every function except wall_ms, mono_ms and wake may block, and may let other tasks run meanwhile.
+ */
+#ifndef TC_STREAMS_SERVE_ENV_H
+#define TC_STREAMS_SERVE_ENV_H
+
+#include "base/arena.h"
+#include "engine/archive/manifest.h"
+#include "engine/system/system.h"
+#include "proto/stream.pb-c.h"
+
+struct stream_records {
+    struct system_record *at;
+    size_t count;
+};
+
+struct stream_env {
+    /* Read consistently the records whose names are in [first, last]. An empty name is no bound. */
+    tc_err (*read_records)(void *user, const char *kind, const char *first, const char *last,
+                           struct tc_arena *arena, struct stream_records *ret_records);
+    /* Write the record if its stored version is one lower. Errors include TC_ESTALE. */
+    tc_err (*write_record)(void *user, const struct system_record *record);
+    tc_err (*delete_record)(void *user, const char *kind, struct tc_slice name, uint64_t version);
+
+    /* Call ReadLog, and append the response even after an error. */
+    tc_err (*read_log)(void *user, const Tercet__Pb__Member *member,
+                       const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);
+    /* As archive_log_load. Set *ret_doubtful if an unreadable bundle may hold later entries. */
+    tc_err (*load_manifest)(void *user, uint64_t group_id, struct archive_manifest *ret_manifest,
+                            bool *ret_doubtful);
+    /* Read and verify a segment, and append its encoded entries. */
+    tc_err (*read_segment)(void *user, uint64_t group_id, const struct archive_segment_ref *ref,
+                           struct tc_buf *ret_entries);
+
+    tc_err (*cluster_ms)(void *user, uint64_t *ret_ms);
+    uint64_t (*wall_ms)(void *user); /* of this machine */
+    uint64_t (*mono_ms)(void *user);
+    void (*pause)(void *user, uint64_t ms);
+    /* stream_maintain has work earlier than it announced. */
+    void (*wake)(void *user);
+    /* A shard was closed although its end is not in the log, so its last records may be lost. */
+    void (*report_cut)(void *user, const char *stream, const char *shard_id);
+    /* A consumer has missed records of the shard, because they are permanently lost. */
+    void (*report_gap)(void *user, const char *table, const char *shard_id);
+    /* Return the generation of the system group's leader. */
+    tc_err (*system_generation)(void *user, uint64_t *ret_generation);
+};
+
+#endif
