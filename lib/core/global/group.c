@@ -87,12 +87,6 @@ void global_group_recover(struct global_group *g, uint64_t generation, uint64_t 
     g->recovered_ns = earlier_recovery_ns(g->recovered_ns, max_u64(last_ns, 1));
 }
 
-struct global_group global_group_split(struct global_group parent) {
-    if (TC_MUTANT("global-split-loses-floor"))
-        parent.floor_ns = 0;
-    return parent;
-}
-
 /* A sealed group takes no commands and must be merged, so any two rows can meet here. */
 struct global_group global_group_merge(struct global_group left, struct global_group right) {
     struct global_group merged = left.epoch >= right.epoch ? left : right;

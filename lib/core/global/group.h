@@ -68,8 +68,6 @@ struct global_command {
 bool global_group_step(struct global_group *g, const struct global_command *command);
 /* Record a recovery into this generation. last_ns is the time of the last entry that survived. */
 void global_group_recover(struct global_group *g, uint64_t generation, uint64_t last_ns);
-/* Return the row of either child of a split. */
-struct global_group global_group_split(struct global_group parent);
 /* Return the row of a merged group. It is suspect if the parents' epochs or phases differ. */
 struct global_group global_group_merge(struct global_group left, struct global_group right);
 /* Return true if the group waits for a fill or is being filled. It then serves no client. */

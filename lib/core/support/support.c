@@ -127,10 +127,6 @@ bool support_hears(const struct support *s, uint32_t slot, uint64_t boot, uint64
     return boot != 0 && t->boot == boot && t->heard_ns + s->p.suspect_ns > now_ns;
 }
 
-uint64_t support_beat_ns(const struct support *s, uint32_t slot) {
-    return support__slot(s, slot)->beat_ns;
-}
-
 uint64_t support_fresh_ns(const struct support *s, uint32_t slot, uint64_t boot) {
     const struct slot *t = support__slot(s, slot);
     return boot != 0 && t->boot == boot ? t->fresh_ns : 0;

@@ -141,8 +141,6 @@ uint64_t support_until_ns(const struct support *s, uint32_t slot, uint64_t boot)
 /* Return true if a heartbeat from the peer, with boot number `boot`, arrived within the last
  * suspect_ns. */
 bool support_hears(const struct support *s, uint32_t slot, uint64_t boot, uint64_t now_ns);
-/* Return the sent_ns of the latest heartbeat, on the peer's clock. */
-uint64_t support_beat_ns(const struct support *s, uint32_t slot);
 /* Return the arrival time of the peer's latest heartbeat that had boot number `boot` and listed all
  * wake-ups (`partial` was false). Return 0 if there was none. */
 uint64_t support_fresh_ns(const struct support *s, uint32_t slot, uint64_t boot);

@@ -43,12 +43,6 @@ void stop_token_unref(struct stop_token *b) {
     free(b);
 }
 
-void stop_token_notify(struct stop_token *b) {
-    pthread_mutex_lock(&b->lock);
-    pthread_cond_broadcast(&b->cond);
-    pthread_mutex_unlock(&b->lock);
-}
-
 void stop_token_stop(struct stop_token *b) {
     pthread_mutex_lock(&b->lock);
     b->stopping = true;

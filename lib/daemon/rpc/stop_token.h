@@ -1,6 +1,6 @@
 /* Blocking waits and RPC calls that a background thread makes and that a shutdown can interrupt.
  *
- * Threads: only one thread waits, and any thread may call stop_token_notify. After stop_token_stop
+ * Threads: only one thread waits, and any thread may call stop_token_stop. After that,
  * every wait returns immediately. A call in flight is then abandoned, and its response is dropped
  * when it arrives.
  */
@@ -21,7 +21,6 @@ struct stop_token {
 
 struct stop_token *stop_token_new(void);
 void stop_token_unref(struct stop_token *b);
-void stop_token_notify(struct stop_token *b);
 void stop_token_stop(struct stop_token *b);
 /* Sleep for ms milliseconds. If stop_token_stop has been called, the sleep ends early and returns
  * false. */

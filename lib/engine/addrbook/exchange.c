@@ -35,15 +35,6 @@ void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out
     free(stores);
 }
 
-void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out) {
-    Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
-    Tercet__Pb__StoreAddress store, *one = &store;
-    fill_store_address(p, &store);
-    book.stores = &one;
-    book.n_stores = 1;
-    proto_append(out, &book.base);
-}
-
 bool addrbook_decode_place(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place) {
     return addrbook_place_set(ret_place, proto_slice(m->store_uuid), m->addr, m->since);
 }

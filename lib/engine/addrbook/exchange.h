@@ -12,8 +12,6 @@
 /* Append the entire book as a packed message. For a copy that is stored on disk, pass UINT64_MAX
  * as `now_ns` to omit the transient fields. */
 void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out);
-/* Append a packed AddressBook that contains only this address. */
-void addrbook_pack_one(const struct addrbook_place *p, struct tc_buf *out);
 /* Decode one address. Returns false if it is invalid. */
 bool addrbook_decode_place(const Tercet__Pb__StoreAddress *m, struct addrbook_place *ret_place);
 /* Return when any peer last heard from the store, on the same clock as now_ns, or 0 if unknown. */

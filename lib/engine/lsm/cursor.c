@@ -219,30 +219,3 @@ tc_err lsm_cursor_value(struct lsm_cursor *c, struct tc_slice *ret_value) {
     *ret_value = lsm_entry_decode(stored, lsm__is_run(s->layer)).value;
     return TC_OK;
 }
-
-tc_err lsm_bucket_scan(struct lsm *t, uint32_t bucket, struct tc_slice start, uint32_t items_max,
-                       void (*visit)(void *user, struct tc_slice key,
-                                     const struct btree_item_hash *hash),
-                       void *user, struct tc_buf *ret_next) {
-    struct lsm_cursor c;
-    lsm_cursor_init(&c, t);
-    tc_err err = lsm_cursor_seek(&c, BTREE_GE, start);
-    for (; items_max > 0 && err == TC_OK; items_max--) {
-        struct tc_slice key = tc_buf_slice(&c.key), value = TC_SLICE_EMPTY;
-        bool wanted = btree_item_hash(key, value).bucket == bucket; /* depends on the key alone */
-        if (wanted)
-            err = lsm_cursor_value(&c, &value);
-        if (wanted && err == TC_OK) {
-            struct btree_item_hash hash = btree_item_hash(key, value);
-            visit(user, key, &hash);
-        }
-        if (err == TC_OK)
-            err = lsm_cursor_next(&c);
-    }
-    if (err == TC_OK) {
-        tc_buf_clear(ret_next);
-        tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
-    }
-    lsm_cursor_deinit(&c);
-    return err;
-}

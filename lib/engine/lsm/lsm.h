@@ -123,11 +123,6 @@ TC_MUST_USE tc_err lsm_cursor_last(struct lsm_cursor *c);
 TC_MUST_USE tc_err lsm_cursor_next(struct lsm_cursor *c);
 TC_MUST_USE tc_err lsm_cursor_prev(struct lsm_cursor *c);
 TC_MUST_USE tc_err lsm_cursor_value(struct lsm_cursor *c, struct tc_slice *ret_value);
-TC_MUST_USE tc_err lsm_bucket_scan(struct lsm *t, uint32_t bucket, struct tc_slice start,
-                                   uint32_t items_max,
-                                   void (*visit)(void *user, struct tc_slice key,
-                                                 const struct btree_item_hash *hash),
-                                   void *user, struct tc_buf *ret_next);
 
 /* ---- checkpoints */
 

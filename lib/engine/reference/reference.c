@@ -258,11 +258,6 @@ struct paxos_mark reference_mark(const struct reference *r) {
     return r->at;
 }
 
-void reference_successors(const struct reference *r, uint64_t ret_group_ids[2]) {
-    for (int i = 0; i < 2; i++)
-        ret_group_ids[i] = r->seal_index ? r->seal_group_ids[i] : 0;
-}
-
 bool reference_is_sealed(const struct reference *r) {
     return r->seal_index != 0;
 }

@@ -184,7 +184,5 @@ TC_MUST_USE tc_err reference_next(struct reference *r, struct tc_buf *key,
                                   struct tc_slice *ret_value);
 /* Return true if a split or merge ended this log, so that successor groups own the items. */
 bool reference_is_sealed(const struct reference *r);
-/* Return the successor groups: two after a split, one after a merge. Unused elements are 0. */
-void reference_successors(const struct reference *r, uint64_t ret_group_ids[2]);
 
 #endif

@@ -36,7 +36,6 @@ void group_split(struct region *r, unsigned key) {
     if (left == right || !group_is_writable(left))
         return;
     TC_PROBE("sim: splits");
-    left->now.row = global_group_split(left->now.row);
     *right = *left;
     right->log = (struct tc_buf){0};
     left->end = right->first = key;

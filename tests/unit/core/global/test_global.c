@@ -51,7 +51,7 @@ static void a_merge_is_suspect_only_if_the_parents_differ(void **state) {
     struct global_group right = serving;
     right.floor_ns = 200;
     right.generation = 3;
-    struct global_group g = global_group_merge(global_group_split(serving), right);
+    struct global_group g = global_group_merge(serving, right);
     assert_true(!g.suspect && g.floor_ns == 200 && g.generation == 0);
     right.epoch++;
     g = global_group_merge(serving, right);
