@@ -5,6 +5,7 @@
 #include "cli/common/printable.h"
 #include "cli/common/progress.h"
 #include "cluster/admin/clock.h"
+#include "core/cluster/format_levels.h"
 #include "env/posix/posix.h"
 #include "iam/admin/admin.h"
 #include "iam/registry/registry.h"
@@ -45,10 +46,10 @@ static bool check_stores(const struct survey *s) {
 
 static bool check_cluster(const struct encryption_change *c) {
     const struct survey *s = c->survey;
-    if (s->view.records.format_level < SYSTEM_ENCRYPTION_LEVEL)
+    if (s->view.records.format_level < FORMAT_LEVEL_ENCRYPTION)
         return FAIL("encryption requires format level %d; upgrade every node and run `tercet "
                     "upgrade finalize`\n",
-                    SYSTEM_ENCRYPTION_LEVEL);
+                    FORMAT_LEVEL_ENCRYPTION);
     if (s->root == NULL)
         return FAIL("there is no root key; give --root-key to the daemons and to this command\n");
     if (!check_stores(s) || !survey_check_daemons(s, c->archive_is_offline))
@@ -96,7 +97,7 @@ static bool change_identities(struct survey *s, tc_err (*change)(struct catalog 
 
 static bool rotate_identities(struct survey *s, uint64_t sessions_end_ms) {
     struct tc_buf why = {0};
-    if (s->view.records.format_level < REGISTRY_RETIREMENT_LEVEL) {
+    if (s->view.records.format_level < FORMAT_LEVEL_KEY_RETIREMENT) {
         REPORT("warning: the older keys stay valid for session tokens; rotate again after `tercet "
                "upgrade finalize`\n");
         sessions_end_ms = UINT64_MAX;
@@ -260,10 +261,10 @@ static bool keeps_identity_wrapping(const struct survey *s) {
 /* An outage must not prevent a revocation. The daemons matter only if the root keys change. */
 bool encryption_revoke_sessions(const struct encryption_change *c) {
     struct survey *s = c->survey;
-    if (s->view.records.format_level < REGISTRY_RETIREMENT_LEVEL)
+    if (s->view.records.format_level < FORMAT_LEVEL_KEY_RETIREMENT)
         return FAIL("revoking sessions requires format level %d; upgrade every node and run "
                     "`tercet upgrade finalize`\n",
-                    REGISTRY_RETIREMENT_LEVEL);
+                    FORMAT_LEVEL_KEY_RETIREMENT);
     if (!(keeps_identity_wrapping(s) || check_cluster(c)) ||
         !rotate_identities(s, /* sessions_end_ms= */ 0))
         return false;

@@ -1,5 +1,6 @@
 /* Adding and removing regions, and detaching tables. Progress goes to standard error. */
 #include "cli/local/layout.h"
+#include "core/cluster/format_levels.h"
 #include "proto/arena.h"
 #include "region_view.h"
 #include "schema/members.h"
@@ -7,7 +8,6 @@
 #include <stdio.h>
 
 enum {
-    GLOBAL_FORMAT_LEVEL = 3,
     FORCE_DEADLINE_MS = 30000,
 };
 
@@ -28,7 +28,7 @@ static void use_local_relay(struct region_view *v, Tercet__Pb__RegionRecord *r) 
 }
 
 static bool check_addable(const struct region_view *v, const Tercet__Pb__RegionRecord *r) {
-    if (v->view.records.format_level < GLOBAL_FORMAT_LEVEL)
+    if (v->view.records.format_level < FORMAT_LEVEL_GLOBAL_TABLES)
         return region_fail("regions need format level 3; run `tercet upgrade finalize` first");
     const char *self = region_view_name(v);
     if (self == NULL)

@@ -3,6 +3,7 @@
 #include "base/minmax.h"
 #include "cli/common/root_key.h"
 #include "cluster/admin/clock.h"
+#include "core/cluster/format_levels.h"
 #include "iam/admin/admin.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
@@ -13,7 +14,6 @@
 #include <stdio.h>
 
 enum {
-    STREAMS_FORMAT_LEVEL = 3,
     CLOCK_DEADLINE_MS = 1000,
 };
 
@@ -144,7 +144,7 @@ static bool encrypt_secrets(struct view *v, struct trigger_request *r) {
 }
 
 bool trigger_store(struct view *v, struct trigger_request *r) {
-    if (v->records.format_level < STREAMS_FORMAT_LEVEL)
+    if (v->records.format_level < FORMAT_LEVEL_STREAMS)
         return fail("triggers need format level 3; run `tercet upgrade finalize` first");
     struct catalog_records all = {0};
     tc_err err = catalog_read(&v->records.catalog, SYSTEM_KIND_TRIGGER, &v->records.arena, &all);

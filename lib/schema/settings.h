@@ -10,11 +10,7 @@
 #include "proto/arena.h"
 #include "proto/table.pb-c.h"
 
-enum {
-    SCHEMA_NUL_NAMES_LEVEL = 4, /* the format level from which attribute names may contain U+0000 */
-};
-
-/* Return true if the settings may be stored only from SCHEMA_NUL_NAMES_LEVEL. */
+/* Return true if the settings may be stored only from FORMAT_LEVEL_NUL_NAMES. */
 bool schema_settings_have_nul_names(struct tc_slice settings);
 /* Return the message without validating its fields, or NULL if the bytes are malformed. */
 Tercet__Pb__TableDescriptor *schema_settings_decode(struct tc_slice settings,

@@ -1,5 +1,6 @@
 #include "scrubber/shell_archive.h"
 
+#include "core/cluster/format_levels.h"
 #include "daemon/worker.h"
 #include "engine/archive/identity.h"
 #include "engine/archive/segment.h"
@@ -9,12 +10,6 @@
 #include "scrubber/shell_share.h"
 
 #include <inttypes.h>
-
-enum {
-    /* From this format level on, daemons other than the archiver write manifests. */
-    MANIFESTS_LEVEL = 2,
-    PLANS_LEVEL = 3, /* from this format level on, all daemons restore backups from their plans */
-};
 
 /* Unlike the other checks, these two also run while a replica is unreachable. */
 static bool matches_archive(const Tercet__Pb__ScrubGroup *g) {
@@ -69,7 +64,7 @@ static bool read_records(struct work *w) {
  * It would not notice in time that another process writes manifests. */
 static bool may_write(struct work *w) {
     tc_err err = TC_OK;
-    if (!w->owns_archive || !read_records(w) || w->records.level < MANIFESTS_LEVEL)
+    if (!w->owns_archive || !read_records(w) || w->records.level < FORMAT_LEVEL_SHARED_MANIFESTS)
         return false;
     if (!w->shared)
         err = objstore_probe_if_absent(w->store);
@@ -129,7 +124,7 @@ void archive_prepare(struct work *w, const struct work_request *what) {
     bool trims =
         writes && o->trim && restore_points_newest(w->store, &w->restore_point_ms) == TC_OK;
     w->env.snapshot_bytes = writes ? o->snapshot_bytes : 0;
-    w->env.short_keys_only = w->records.level < ARCHIVE_LONG_KEYS_LEVEL;
+    w->env.short_keys_only = w->records.level < FORMAT_LEVEL_LONG_KEYS;
     w->env.retention = trims ? get_group_retention : NULL;
     w->env.delete_after_ms = o->trim_delay_ms;
     if (what->demanded)
@@ -189,7 +184,7 @@ static void sweep_groups(struct work *w, struct scrub_nodes *nodes,
                                         .directory = directory,
                                         .keep_ms =
                                             o->deleted_retention_ms + restore_point_age_ms(w),
-                                        .prunes = w->records.level >= PLANS_LEVEL};
+                                        .prunes = w->records.level >= FORMAT_LEVEL_RESTORE_PLANS};
     /* A backup may be created just before its table is deleted, so the backups are read last. */
     if (read_records(w)) {
         tc_err err = scrub_collect_ended(&w->env, nodes, &r, &counts);

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "cluster/catalog/stores.h"
+#include "core/cluster/format_levels.h"
 #include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
@@ -88,7 +89,7 @@ static struct restore_points_node describe_node(struct recorder *m, const struct
     n->archived_ms = node->info ? node->info->archived_ms : 0;
     n->restorable_from_ms = node->info ? node->info->restorable_from_ms : 0;
     const bool may_idle =
-        node->info && node->info->format_level_in_force >= ARCHIVE_POSITIONS_LEVEL;
+        node->info && node->info->format_level_in_force >= FORMAT_LEVEL_ARCHIVE_POSITIONS;
     n->idle_ms = may_idle ? node->info->idle_ms : 0;
     if (node->info)
         (void)snprintf(n->zone, sizeof n->zone, "%s", node->info->zone);
@@ -143,7 +144,7 @@ static tc_err merge_positions(const struct scrub_nodes *nodes, struct archive_po
         const Tercet__Pb__NodeInfoReply *info = nodes->node[i].info;
         if (info == NULL)
             continue;
-        is_in_force |= info->format_level_in_force >= ARCHIVE_POSITIONS_LEVEL;
+        is_in_force |= info->format_level_in_force >= FORMAT_LEVEL_ARCHIVE_POSITIONS;
         tc_buf_append_slice(&reported, proto_slice(info->archived_positions));
     }
     const tc_err err =

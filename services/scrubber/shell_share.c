@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "cluster/catalog/stores.h"
+#include "core/cluster/format_levels.h"
 #include "daemon/rpc/stop_token.h"
 #include "env/posix/posix.h"
 #include "scrubber/share/share.h"
@@ -61,7 +62,7 @@ static tc_err renew_registration(struct share *s, const struct catalog_records *
             version = records->at[i].version;
     if (version == 0) {
         TC_TRY(catalog_get(&s->catalog, SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), arena, &level));
-        if (level.version < SCRUB_SHARE_LEVEL)
+        if (level.version < FORMAT_LEVEL_SCRUBBER_SHARES)
             return TC_OK;
     }
     own.version = scrub_share_next_version(version, posix_wall_ms());

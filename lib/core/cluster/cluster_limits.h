@@ -11,7 +11,6 @@ enum {
     CLUSTER_TABLE_PARTITIONS_MAX = 4096, /* of one table, and of each of its global indexes */
     /* Releases before format level 3 ignore further stores, and cannot plan, restore or scrub a
      * table with more partitions. These limits apply until the cluster is at that level. */
-    CLUSTER_LARGE_LEVEL = 3,
     CLUSTER_SMALL_STORES_MAX = 64,
     CLUSTER_SMALL_TABLE_PARTITIONS_MAX = 64,
 };

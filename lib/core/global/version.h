@@ -14,8 +14,6 @@
 enum {
     GLOBAL_STAMP_VERSION = 1,
     GLOBAL_HOLD_MS = 120000, /* until a hold of the floor ends by itself */
-    GLOBAL_FORMAT_LEVEL = 3,
-    GLOBAL_DELAYED_LEVEL = 4, /* from this format level, a version can be older than its entry */
 };
 
 /* Higher times from a peer are invalid, so that adding one never overflows. */

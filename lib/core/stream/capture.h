@@ -14,7 +14,6 @@
 
 enum {
     CAPTURE_ROW_VERSION = 1,
-    CAPTURE_FORMAT_LEVEL = 3,
     CAPTURE_ROW_MAX = 2 * INDEX_CAPTURES_MAX, /* a merged group has those of both parents */
 };
 

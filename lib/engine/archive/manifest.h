@@ -60,7 +60,6 @@ enum {
     ARCHIVE_SNAPSHOTS_MAX = 1 << 20,
     ARCHIVE_CUTS_MAX = 1 << 20,
     ARCHIVE_GARBAGE_MAX = 1 << 25,
-    ARCHIVE_SEALED_LEVEL = 3, /* the format level from which manifests are sealed */
     ARCHIVE_LISTS = 4,
     ARCHIVE_MANIFESTS_KEPT = 3,
 };
@@ -143,7 +142,7 @@ struct archive_manifest {
      * segment object. Such a manifest is read-only and cannot be encoded. */
     struct tc_buf tail;
     /* If true, the manifest is stored in format version 4. Set this only once the cluster has
-     * reached ARCHIVE_SEALED_LEVEL. Later versions of the manifest inherit the flag. */
+     * reached FORMAT_LEVEL_SEALED_MANIFESTS. Later versions of the manifest inherit the flag. */
     bool sealed;
     struct archive_runs runs[ARCHIVE_LISTS];
 };

@@ -21,8 +21,7 @@
 struct archive_manifest;
 
 enum {
-    ARCHIVE_POSITIONS_LEVEL = 4, /* the format level from which restore points have positions */
-    ARCHIVE_IDLE_MS = 120000,    /* an idle cluster adds to its archive once in this period */
+    ARCHIVE_IDLE_MS = 120000, /* an idle cluster adds to its archive once in this period */
     ARCHIVE_HELD_MS = 1, /* a node reports this time to keep the restore point from advancing */
 };
 

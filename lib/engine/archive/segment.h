@@ -42,9 +42,7 @@
 enum {
     ARCHIVE_SEGMENT_BYTES_MAX = 128 * 1024 * 1024,
     ARCHIVE_KEY_BYTES_MAX = BTREE_KEY_BYTES_MAX,
-    /* Below this format level, a daemon may be running that takes a key longer than
-     * ARCHIVE_SHORT_KEY_BYTES_MAX for corruption. */
-    ARCHIVE_LONG_KEYS_LEVEL = 4,
+    /* Below FORMAT_LEVEL_LONG_KEYS, a running daemon may take a longer key for corruption. */
     ARCHIVE_SHORT_KEY_BYTES_MAX = 4096,
     ARCHIVE_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
     ARCHIVE_ENTRY_HEADER_BYTES = 40,

@@ -37,7 +37,6 @@ enum {
     INTAKE_WHY_BYTES_MAX = 768,
     INTAKE_READ_ENTRIES_MAX = 1024,  /* per page */
     INTAKE_READ_BYTES_MAX = 1 << 20, /* entry bodies per page, unless it has one entry */
-    INTAKE_BUNDLES_LEVEL = 2,        /* first format level with bundles */
     INTAKE_RUN_BYTES_MAX = 1 << 20,  /* larger uploads become segments */
     INTAKE_BUNDLE_BYTES = 8 << 20,   /* a bundle of this size is stored immediately */
 };

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/sort.h"
+#include "core/cluster/format_levels.h"
 
 #include <stdlib.h>
 
@@ -61,7 +62,7 @@ static bool has_no_gap(const struct intake *in, const struct intake_group *g) {
 bool intake__should_bundle(struct intake *in, const struct intake_group *g,
                            const struct intake_offer *o) {
     const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
-    return o->format_level >= INTAKE_BUNDLES_LEVEL && o->forced_index == 0 &&
+    return o->format_level >= FORMAT_LEVEL_BUNDLES && o->forced_index == 0 &&
            o->segment.entries.len <= INTAKE_RUN_BYTES_MAX &&
            (tail == NULL || tail->entries.len < INTAKE_COMPACT_BYTES) && has_no_gap(in, g) &&
            supports_if_absent(in);

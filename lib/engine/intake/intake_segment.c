@@ -2,6 +2,7 @@
 #include "engine/intake/intake_private.h"
 
 #include "base/crc32c.h"
+#include "core/cluster/format_levels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -113,7 +114,7 @@ static tc_err store_tail(struct intake *in, struct intake_group *g) {
 
 /* The tail is dropped only after a stored manifest covers all of it. */
 static tc_err store_manifest(struct intake *in, struct intake_group *g) {
-    g->manifest.sealed |= in->format_level >= ARCHIVE_SEALED_LEVEL;
+    g->manifest.sealed |= in->format_level >= FORMAT_LEVEL_SEALED_MANIFESTS;
     TC_ASSERT(g->loaded && g->manifest.group_id == g->group_id);
     TC_TRY(archive_manifest_store_appended(in->store, &g->manifest));
     archive_tails_forget(in->tails, g->group_id);

@@ -16,7 +16,6 @@
 #define BULK_RETENTION_MS (UINT64_C(90) * 24 * 3600 * 1000)
 
 enum {
-    BULK_FORMAT_LEVEL = 3,
     BULK_NAME_BYTES = 14, /* of a record's name, which is the beginning of its id */
     BULK_PER_TIER_MAX = 5,
 };

@@ -59,8 +59,6 @@ enum {
     SYSTEM_GID = 1,
     SYSTEM_TABLE_ID = 1,
     SYSTEM_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
-    SYSTEM_ENCRYPTION_LEVEL = 3, /* the format level from which a cluster may encrypt */
-    SYSTEM_FORMAT_LEVEL = 4,     /* the newest that this build reads; see docs/internals/formats */
 };
 
 /* Name prefix of the cluster's internal tables. ListTables omits them. */

@@ -5,10 +5,6 @@
 
 #include "base/slice.h"
 
-enum {
-    SYSTEM_TOMBSTONE_LEVEL = 4, /* an older tercet-streams would assume that the groups are gone */
-};
-
 struct system_tombstone_name {
     char text[48];
 };

@@ -21,8 +21,6 @@
 #define REGISTRY_HEAD_NAME "head"
 
 enum {
-    REGISTRY_FORMAT_LEVEL = 3,
-    REGISTRY_RETIREMENT_LEVEL = 4,
     REGISTRY_PAGE_BYTES = 32 * 1024,      /* a fuller page takes no new records */
     REGISTRY_ITEM_BYTES_MAX = 390 * 1024, /* of a page or the head */
     REGISTRY_BYTES_MAX = 24 << 20,        /* of all pages, so that one RPC carries the image */

@@ -1,5 +1,6 @@
 #include "base/assert.h"
 #include "base/hash.h"
+#include "core/cluster/format_levels.h"
 #include "core/index/index_aux.h"
 #include "engine/system/system.h"
 #include "restore/history/history_private.h"
@@ -7,10 +8,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-
-enum {
-    FINAL_SCHEMA_LEVEL = 3, /* from this format level on, every autoadmin sends final schemas */
-};
 
 /* ---- the system tables */
 
@@ -143,7 +140,8 @@ static tc_err find_loss(struct restore_history *p, struct lineage *m, bool *ret_
     const bool vanished = loss == LINEAGE_LOSS_VANISHED;
     if (vanished)
         TC_TRY(restore_history__read_tables(p, ret_why));
-    *ret_found = vanished ? p->format_level >= FINAL_SCHEMA_LEVEL : loss != LINEAGE_LOSS_NONE;
+    *ret_found =
+        vanished ? p->format_level >= FORMAT_LEVEL_FINAL_SCHEMAS : loss != LINEAGE_LOSS_NONE;
     if (loss == LINEAGE_LOSS_GAP)
         tc_buf_printf(
             ret_why,

@@ -4,12 +4,12 @@
 #include "base/reader.h"
 #include "cluster/admin/clock.h"
 #include "cluster/admin/records.h"
+#include "core/cluster/format_levels.h"
 #include "env/posix/posix.h"
 
 #define NAME TC_SLICE_LIT("transactions")
 
 enum {
-    PENDING_FORMAT_LEVEL = 4,
     PATIENCE_MS = 10000,
     PAUSE_MS = 100,
 };
@@ -33,7 +33,7 @@ static tc_err write_record(struct catalog *catalog, struct tc_arena *arena,
     struct recover_pending old;
     struct tc_buf data = {0};
     TC_TRY(catalog_get(catalog, SYSTEM_KIND_LEVEL, TC_SLICE_LIT("formats"), arena, &level));
-    if (level.version < PENDING_FORMAT_LEVEL)
+    if (level.version < FORMAT_LEVEL_PENDING_CHECKS)
         return TC_OK;
     TC_TRY(read_record(catalog, arena, &old));
     tc_buf_append_u64(&data, old.version ? min_u64(old.since_ms, p->since_ms) : p->since_ms);

@@ -1,6 +1,7 @@
 #include "restore/recovery/restore_proof.h"
 
 #include "base/minmax.h"
+#include "core/cluster/format_levels.h"
 #include "engine/reference/reference.h"
 #include "engine/system/system.h"
 #include "restore/recovery/restore_point.h"
@@ -146,7 +147,7 @@ static void judge_without_positions(struct restore_proof *p) {
                   : p->point_err == TC_ENOTFOUND
                       ? "it has no restore point in " RESTORE_POINTS_PREFIX
                       : "its restore point has no log positions, which begin with format level 4");
-    p->verdict = is_damaged || p->groups->format_level >= ARCHIVE_POSITIONS_LEVEL
+    p->verdict = is_damaged || p->groups->format_level >= FORMAT_LEVEL_ARCHIVE_POSITIONS
                      ? RESTORE_PROOF_MISSING
                      : RESTORE_UNPROVABLE;
 }

@@ -55,7 +55,7 @@ struct restore_points_stored {
     uint64_t ms[2];
 };
 /* Store a restore point, and delete all older ones except the previous one. `positions` must be
- * empty below ARCHIVE_POSITIONS_LEVEL.
+ * empty below FORMAT_LEVEL_ARCHIVE_POSITIONS.
  *
  * Errors  those of objstore; the call may be retried
  */

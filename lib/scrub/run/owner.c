@@ -1,13 +1,10 @@
 #include "scrub/run/owner.h"
 
+#include "core/cluster/format_levels.h"
 #include "engine/archive/identity.h"
 #include "engine/archive/tails.h"
 #include "engine/system/system.h"
 #include "scrub/run/timeline.h"
-
-enum {
-    IDENTITY_LEVEL = 3, /* builds that read this format level report an identity */
-};
 
 /* The most recent values that any node reports. */
 struct evidence {
@@ -24,7 +21,7 @@ static struct evidence collect_evidence(const struct scrub_nodes *nodes) {
         const Tercet__Pb__NodeInfoReply *info = nodes->node[i].info;
         if (info == NULL)
             continue;
-        e.has_older_node |= info->format_level < IDENTITY_LEVEL;
+        e.has_older_node |= info->format_level < FORMAT_LEVEL_ARCHIVE_IDENTITY;
         if (info->cluster_id != 0 && info->directory_version >= e.directory_version) {
             e.cluster_id = info->cluster_id;
             e.directory_version = info->directory_version;

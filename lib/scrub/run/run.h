@@ -102,7 +102,7 @@ struct scrub_env {
     uint64_t snapshot_bytes;
     /* Optional: positions that include every write up to the time of scrub_rebuild_group_at. */
     const struct archive_positions *positions;
-    bool short_keys_only; /* the format level is below ARCHIVE_LONG_KEYS_LEVEL */
+    bool short_keys_only; /* the format level is below FORMAT_LEVEL_LONG_KEYS */
     /* Get what the archive must retain for a group. Return false if that is not known, in which
      * case everything is retained. NULL disables trimming. */
     bool (*retention)(void *user, uint64_t group_id, uint64_t table_id,

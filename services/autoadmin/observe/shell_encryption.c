@@ -1,6 +1,7 @@
 #include "shell_encryption.h"
 
 #include "base/minmax.h"
+#include "core/cluster/format_levels.h"
 #include "crypto/ring.h"
 #include "crypto/root.h"
 
@@ -21,7 +22,7 @@ static struct reported sum_reports(const struct shell_view *v) {
             continue;
         const Tercet__Pb__StoreEncryption *e = v->reports[i]->encryption;
         all.count++;
-        all.old_count += v->reports[i]->format_level < SYSTEM_ENCRYPTION_LEVEL;
+        all.old_count += v->reports[i]->format_level < FORMAT_LEVEL_ENCRYPTION;
         if (e == NULL)
             continue;
         all.keyed_count++;

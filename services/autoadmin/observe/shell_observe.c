@@ -1,6 +1,7 @@
 /* Builds one round's view. */
 #include "base/assert.h"
 #include "base/sort.h"
+#include "core/cluster/format_levels.h"
 #include "engine/system/tombstone.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/backup.h"
@@ -63,8 +64,8 @@ static void add_control_records(struct shell_view *v) {
             v->snapshot.next_id = v->counters.at[i].version;
     v->format_level = levels.count ? (uint32_t)levels.at[0].version : 0;
     /* A new cluster has neither record yet, and is about to get the newest level. */
-    v->snapshot.small =
-        v->format_level < CLUSTER_LARGE_LEVEL && levels.count + v->directory_records.count > 0;
+    v->snapshot.small = v->format_level < FORMAT_LEVEL_LARGE_CLUSTERS &&
+                        levels.count + v->directory_records.count > 0;
     if (v->directory_records.count > 0) {
         const struct system_record *r = &v->directory_records.at[0];
         v->directory_version = r->version;
@@ -159,7 +160,7 @@ static bool close_deleted_tables(struct shell_view *v, const struct shell_observ
                         "deleting a table whose transactions may not be finished or archived; run "
                         "tercet transactions to see the affected items: table=%.*s gid=%llu",
                         TC_SLICE_ARGS(t->name), (unsigned long long)group_id);
-        t->may_hide &= v->format_level >= SYSTEM_TOMBSTONE_LEVEL && !system_is_tombstone(t->name);
+        t->may_hide &= v->format_level >= FORMAT_LEVEL_TOMBSTONES && !system_is_tombstone(t->name);
         any = any || !t->closing;
     }
     return any;

@@ -4,6 +4,7 @@
 #include "../observe/shell_groups.h"
 #include "base/minmax.h"
 #include "cluster/catalog/fan.h"
+#include "core/cluster/format_levels.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 
@@ -193,7 +194,7 @@ static void push_directory(struct shell_directory *d, const struct catalog *c, s
 /* A new cluster starts at the highest format level that all its nodes support. After that, only the
  * operator raises the level. */
 static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_t *ret_level) {
-    uint32_t all = SYSTEM_FORMAT_LEVEL;
+    uint32_t all = FORMAT_LEVEL_NEWEST;
     *ret_level = v->format_level;
     if (v->format_level > 0 || !v->snapshot.tables_read || newest_version(c, v) > 0)
         return TC_OK;

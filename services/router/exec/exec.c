@@ -1,5 +1,6 @@
 #include "router/exec/records/exec_record.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/index/index_derive.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
@@ -272,7 +273,7 @@ static void run_operation(struct exec_op *op) {
 
 static void check_format_level(struct exec_op *op) {
     if (op->req->has_nul_in_schema)
-        exec__require_level(op, SCHEMA_NUL_NAMES_LEVEL, "Attribute names that contain U+0000",
+        exec__require_level(op, FORMAT_LEVEL_NUL_NAMES, "Attribute names that contain U+0000",
                             run_operation);
     else
         run_operation(op);

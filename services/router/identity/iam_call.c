@@ -5,6 +5,7 @@
  * otherwise an error of the registry. TC_ESTALE starts the call again. */
 #include "router/identity/identity_private.h"
 
+#include "core/cluster/format_levels.h"
 #include "iam/actions.h"
 #include "proto/arena.h"
 
@@ -42,7 +43,7 @@ static tc_err require_format_level(struct identity__call *c) {
     if (level == 0 && directory == 0)
         return reject(c, IAM_SERVICE_UNAVAILABLE,
                       "The cluster is still starting; retry the request");
-    if (level < REGISTRY_FORMAT_LEVEL)
+    if (level < FORMAT_LEVEL_IDENTITIES)
         return reject(c, IAM_UNSUPPORTED,
                       "IAM changes require format level 3; an operator must upgrade every node and "
                       "run `tercet upgrade finalize`");

@@ -21,7 +21,6 @@
 
 enum {
     SCRUB_SHARE_POLLS = 5,
-    SCRUB_SHARE_LEVEL = 3, /* the format level from which scrubbers write their records */
 };
 
 struct scrub_share {

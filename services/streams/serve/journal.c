@@ -1,6 +1,7 @@
 #include "streams/serve/journal.h"
 
 #include "base/hash.h"
+#include "core/cluster/format_levels.h"
 #include "core/stream/position.h"
 #include "engine/system/tombstone.h"
 #include "schema/capture.h"
@@ -179,7 +180,7 @@ tc_err stream__publish(struct stream_task *t, struct stream *stream,
     const struct stream_state *state = &stream->state;
     uint64_t now_ms, level;
     TC_TRY(stream__read_level(t, &level));
-    if (level >= STREAM_JOURNAL_LEVEL &&
+    if (level >= FORMAT_LEVEL_STREAM_JOURNAL &&
         t->env->system_generation(t->user, &record->system_generation) != TC_OK)
         return STREAM_FAIL(t, TC_EUNAVAILABLE, "the system group has no leader");
     TC_TRY(t->env->cluster_ms(t->user, &now_ms));

@@ -1,4 +1,7 @@
-/* Reads and extends a stream's records in the system tables. */
+/* Reads and extends a stream's records in the system tables.
+ *
+ * From FORMAT_LEVEL_STREAM_JOURNAL on, the journal may name unarchived positions, has exact
+ * ending positions, and skips shard numbers. Older daemons would misread all three. */
 #ifndef TC_STREAMS_SERVE_JOURNAL_H
 #define TC_STREAMS_SERVE_JOURNAL_H
 
@@ -10,11 +13,6 @@ TC_MUST_USE tc_err stream__refresh(struct stream_task *t, struct stream *stream)
 /* Like stream__refresh, but create the record if the table has a capture that lacks one. */
 TC_MUST_USE tc_err stream__refresh_or_create(struct stream_task *t, struct stream *stream);
 
-enum {
-    /* From this format level on, the journal may name unarchived positions, has exact ending
-     * positions, and skips shard numbers. Older daemons would misread all three. */
-    STREAM_JOURNAL_LEVEL = 4,
-};
 TC_MUST_USE tc_err stream__read_level(struct stream_task *t, uint64_t *ret_level);
 
 /* Set the record's time and shard numbers, append it to the journal, and refresh the stream. The

@@ -1,6 +1,7 @@
 /* Derives a shard's children from its end, and decides when the journal may name them. */
 #include "streams/serve/ending.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/key/key.h"
 
 /* ---- following an entry */
@@ -216,7 +217,7 @@ static tc_err require_archived(struct ending *e, uint64_t level) {
     struct stream_head head = e->head;
     tc_err err = TC_OK;
     if (head.archived < index &&
-        (level < STREAM_JOURNAL_LEVEL || !e->table.wanted || !is_group_listed(e)))
+        (level < FORMAT_LEVEL_STREAM_JOURNAL || !e->table.wanted || !is_group_listed(e)))
         err = stream__log_head(e->task, e->shard, STREAM_HEAD_ARCHIVE, &head);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err;
@@ -224,8 +225,8 @@ static tc_err require_archived(struct ending *e, uint64_t level) {
         head.generation <= e->head.generation)
         return TC_OK;
     return STREAM_FAIL(e->task, TC_EPENDING, "the end of %s is not %s yet", e->shard->id,
-                       level < STREAM_JOURNAL_LEVEL ? "archived"
-                                                    : "archived or recorded by autoadmin");
+                       level < FORMAT_LEVEL_STREAM_JOURNAL ? "archived"
+                                                           : "archived or recorded by autoadmin");
 }
 
 static tc_err add_children(struct ending *e, uint64_t level) {
@@ -243,7 +244,7 @@ static tc_err add_children(struct ending *e, uint64_t level) {
     TC_TRY(stream__read_table(t, e->stream, &e->table)); /* it may have just been disabled */
     if (!e->table.wanted)
         return TC_OK;
-    if (level < STREAM_JOURNAL_LEVEL)
+    if (level < FORMAT_LEVEL_STREAM_JOURNAL)
         return STREAM_FAIL(t, TC_ECORRUPT, "group %" PRIu64 " has ended a stream that is enabled",
                            e->shard->group_id);
     /* A recovery has rewound the catalog or the group's schema. The group will get the capture
@@ -259,7 +260,7 @@ tc_err stream__derive_children(struct ending *e) {
     TC_TRY(add_children(e, level));
     if (ends_group)
         TC_TRY(are_successors_recorded(e, &is_final));
-    const bool needs_archive = level < STREAM_JOURNAL_LEVEL || !is_final;
+    const bool needs_archive = level < FORMAT_LEVEL_STREAM_JOURNAL || !is_final;
     if (needs_archive)
         TC_TRY(require_archived(e, level));
     return ends_group ? start_at_bases(e, needs_archive) : TC_OK;

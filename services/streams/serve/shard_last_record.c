@@ -1,6 +1,7 @@
 /* Finds a shard's last record, whose position is the shard's EndingSequenceNumber. */
 #include "streams/serve/shards.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/entry/change.h"
 #include "core/key/key.h"
 
@@ -59,7 +60,7 @@ tc_err stream__find_last_record(struct stream_task *t, const struct stream_shard
     const uint64_t first = shard->after_index + 1;
     const uint64_t on_replica = stream__log_group(t, shard)->head.trimmed + 1;
     TC_TRY(stream__read_level(t, &level));
-    if (level < STREAM_JOURNAL_LEVEL)
+    if (level < FORMAT_LEVEL_STREAM_JOURNAL)
         return TC_OK;
     s.shard.last_index = record->last_index; /* replicas that lack an entry are then skipped */
     for (uint64_t end = record->last_index, step = FIRST_STEP; end > first && s.index == 0;

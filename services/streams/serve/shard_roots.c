@@ -2,6 +2,7 @@
 #include "streams/serve/shards.h"
 
 #include "base/sort.h"
+#include "core/cluster/format_levels.h"
 #include "core/key/key.h"
 
 enum {
@@ -87,8 +88,8 @@ tc_err stream__publish_roots(struct stream_task *t, struct stream *stream,
     uint64_t level;
     TC_TRY(stream__read_level(t, &level));
     for (size_t i = 0; i < count; i++)
-        TC_TRY(find_root(t, stream->capture_id, table->group_ids[i], level < STREAM_JOURNAL_LEVEL,
-                         &roots[i]));
+        TC_TRY(find_root(t, stream->capture_id, table->group_ids[i],
+                         level < FORMAT_LEVEL_STREAM_JOURNAL, &roots[i]));
     tc_sort(roots, count, sizeof *roots, compare_starts);
     for (size_t i = 0; i < count && !stream->state.rooted; i++) {
         Tercet__Pb__JournalRecord record = TERCET__PB__JOURNAL_RECORD__INIT;

@@ -3,6 +3,7 @@
  * requests. */
 #include "store_rig.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/item/item.h"
 #include "engine/btree/btree.h"
 #include "engine/store/store_encryption.h"
@@ -94,7 +95,7 @@ static void test_encrypt_old_store(void **state) {
     Tercet__Pb__EncryptionTarget target = TERCET__PB__ENCRYPTION_TARGET__INIT;
     target.generation = 1;
     target.development = true;
-    d.format_level = SYSTEM_ENCRYPTION_LEVEL;
+    d.format_level = FORMAT_LEVEL_ENCRYPTION;
     d.encryption = &target;
     OK(store_set_directory(r.store, &d));
     rig_run(&r, 10000);

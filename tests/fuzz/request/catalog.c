@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "core/cluster/format_levels.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
 #include "schema/schema.h"
@@ -70,7 +71,7 @@ void catalog_allow_captures(const char *kinesis_arn) {
     store_system_record(&(struct system_record){tc_slice_str(SYSTEM_KIND_DIRECTORY),
                                                 TC_SLICE_LIT("nodes"), 1, TC_SLICE_EMPTY});
     store_system_record(&(struct system_record){tc_slice_str(SYSTEM_KIND_LEVEL),
-                                                TC_SLICE_LIT("formats"), SYSTEM_FORMAT_LEVEL,
+                                                TC_SLICE_LIT("formats"), FORMAT_LEVEL_NEWEST,
                                                 TC_SLICE_EMPTY});
     store_system_record(&(struct system_record){tc_slice_str(SYSTEM_KIND_TRIGGER),
                                                 tc_slice_str(kinesis_arn), 1, TC_SLICE_EMPTY});

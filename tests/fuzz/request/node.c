@@ -1,6 +1,7 @@
 #include "node.h"
 
 #include "base/assert.h"
+#include "core/cluster/format_levels.h"
 #include "engine/store/store.h"
 #include "engine/system/system.h"
 #include "env/sim/sim.h"
@@ -285,7 +286,7 @@ static void set_directory(void) {
     self.zone = zone;
     self.store_uuid = (ProtobufCBinaryData){sizeof node.uuid, node.uuid};
     d.version = 1;
-    d.format_level = SYSTEM_FORMAT_LEVEL;
+    d.format_level = FORMAT_LEVEL_NEWEST;
     d.nodes = &nodes;
     d.n_nodes = 1;
     tc_err err = store_set_directory(node.store, &d);

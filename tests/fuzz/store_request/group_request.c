@@ -3,6 +3,7 @@
 #include "cluster.h"
 
 #include "base/assert.h"
+#include "core/cluster/format_levels.h"
 #include "core/global/group.h"
 #include "engine/store/store_global.h"
 #include "proto/arena.h"
@@ -50,7 +51,7 @@ static void start_cluster(struct tc_arena *arena) {
     options.readers = 4;
     options.cache_bytes = 1;
     cluster_init(&cluster, 1, &options);
-    cluster.format_level = GLOBAL_FORMAT_LEVEL;
+    cluster.format_level = FORMAT_LEVEL_GLOBAL_TABLES;
     cluster_report_directory(&cluster, 1);
     cluster_create_group(&cluster);
     cluster_put(&cluster, 0, "without a version");

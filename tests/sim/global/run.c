@@ -1,4 +1,5 @@
 /* One seed: a table gains replicas, suffers faults under writes, and must then come to rest. */
+#include "core/cluster/format_levels.h"
 #include "proto/bytes.h"
 #include "sim/global/world.h"
 #include "sim/kit/stream.h"
@@ -86,7 +87,7 @@ static void create_regions(void) {
             (struct region){.name = names[i], .number = i, .clock_ms = FIRST_CLOCK_MS};
     create_table(&world.regions[0]);
     for (EACH_REGION(r)) {
-        add_record(r, SYSTEM_KIND_LEVEL, "formats", GLOBAL_FORMAT_LEVEL);
+        add_record(r, SYSTEM_KIND_LEVEL, "formats", FORMAT_LEVEL_GLOBAL_TABLES);
         for (EACH_REGION(other))
             if (other != r)
                 add_record(r, SYSTEM_KIND_REGION, other->name, 1);

@@ -1,5 +1,6 @@
 /* autoadmin's calls to the storage nodes, its discovery of them, and its clocks. */
 #include "base/assert.h"
+#include "core/cluster/format_levels.h"
 #include "proto/bytes.h"
 #include "rpc/unary.h"
 #include "world.h"
@@ -71,7 +72,7 @@ static tc_err node_info(uint32_t store, const void *message, struct tc_buf *out)
     reply.uptime_ms = 1 + (world.now_ns - s->started_ns) / MS_NS;
     reply.disk_free_bytes = FREE_BYTES;
     reply.directory_version = s->directory_version;
-    reply.format_level = SYSTEM_FORMAT_LEVEL;
+    reply.format_level = FORMAT_LEVEL_NEWEST;
     if (request->since) {
         census_feed_read(&s->census, request->since, &position, &census);
         reply.census = &census;

@@ -2,6 +2,7 @@
  * change the draws of the others. */
 #include "sim/store/world.h"
 
+#include "core/cluster/format_levels.h"
 #include "engine/system/system.h"
 
 static void draw_net(struct tc_prng *p, struct sim_net_options *n) {
@@ -185,7 +186,7 @@ static void draw_moves(uint64_t seed, struct world_swarm *s) {
 /* A rolling upgrade that never ends. --seed 1 --stride 3 runs only these seeds. */
 static void draw_versions(uint64_t seed, struct world_swarm *s) {
     s->versions = seed % 3 == 1;
-    s->format_level = s->versions ? 1 : SYSTEM_FORMAT_LEVEL;
+    s->format_level = s->versions ? 1 : FORMAT_LEVEL_NEWEST;
 }
 
 /* The smallest limit gives every replica sorted runs, and the largest gives none any. With slow
@@ -273,7 +274,7 @@ struct world_swarm world_swarm_draw(uint64_t seed) {
 
 void world_swarm_encrypt(struct world_swarm *s) {
     struct tc_prng p = sim_stream(s->safety_ns + s->fault_every_ns, "swarm encryption", 0);
-    if (s->format_level < SYSTEM_ENCRYPTION_LEVEL)
+    if (s->format_level < FORMAT_LEVEL_ENCRYPTION)
         return;
     s->rotate_every_ns = tc_prng_between(&p, s->safety_ns / 8, s->safety_ns * 3 / 4);
     s->starts_plain = tc_prng_chance(&p, 1, 2);

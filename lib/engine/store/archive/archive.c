@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "engine/store/archive/fork_point.h"
 #include "engine/store/archive/gap.h"
 #include "engine/store/archive/idle.h"
@@ -31,7 +32,6 @@ enum {
     QUERY_SPREAD_S = 64,      /* spreads the rare queries of many groups */
     QUERY_IDLE_MS = 600000,   /* the interval when there was nothing to verify */
     LEADS_MAX = 64,
-    SPREAD_LEVEL = 3, /* the format level from which all nodes divide groups among archivers */
 };
 
 /* ---- scheduling offers */
@@ -187,7 +187,7 @@ bool store_segment_is_short(const struct store *s, uint64_t group_id) {
 bool store_segment_may_spread(const struct store *s, uint64_t group_id) {
     const struct replica *r = store__find(s, group_id);
     return r != NULL && !r->archive.is_first && !r->archive.reading &&
-           store__directory_level(s) >= SPREAD_LEVEL;
+           store__directory_level(s) >= FORMAT_LEVEL_ARCHIVER_SHARES;
 }
 
 /* ---- responses */

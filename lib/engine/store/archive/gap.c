@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/seal.h"
@@ -10,7 +11,6 @@
 #include "engine/system/system.h"
 
 enum {
-    GAP_LEVEL = 4,         /* the format level from which jobs tell a gap from a trimmed range */
     DROP_AFTER_MS = 20000, /* of a stall; an archive that is merely slow gets every entry */
     DOUBT_AFTER_MS = DROP_AFTER_MS / 2, /* a follower may notice a stall later than its leader */
     SAMPLES = 32,
@@ -18,7 +18,7 @@ enum {
 
 bool store__gap_is_allowed(const struct store *s) {
     return s->options.archive_required && s->options.allows_archive_gaps &&
-           store__directory_level(s) >= GAP_LEVEL;
+           store__directory_level(s) >= FORMAT_LEVEL_ARCHIVE_GAPS;
 }
 
 static bool has_stalled_for(const struct replica *r, uint64_t ms, uint64_t now_ns) {

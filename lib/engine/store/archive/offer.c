@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/paxos/archive_end.h"
 #include "engine/store/archive/gap.h"
 #include "engine/store/archive/restore.h"
@@ -16,7 +17,6 @@
 #include <stdlib.h>
 
 enum {
-    BUNDLES_LEVEL = 2, /* format level from which the archiver writes bundles */
     SHORT_BYTES_MAX = 64 * 1024,
     OFFER_ENTRIES_MAX = 8192,
 };
@@ -208,7 +208,7 @@ bool store__offer_pack_query(struct replica *r, uint64_t now_ns, struct tc_buf *
 }
 
 bool store__offer_has_bundles(const struct replica *r) {
-    return store__directory_level(r->store) >= BUNDLES_LEVEL;
+    return store__directory_level(r->store) >= FORMAT_LEVEL_BUNDLES;
 }
 
 bool store__offer_is_awaited(const struct replica *r) {

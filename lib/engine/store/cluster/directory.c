@@ -1,6 +1,7 @@
 #include "engine/store/cluster/directory.h"
 
 #include "base/assert.h"
+#include "core/cluster/format_levels.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/cluster/keys.h"
 #include "engine/store/runtime/file.h"
@@ -116,13 +117,13 @@ static void adopt_directory(struct store *s, Tercet__Pb__Directory *pb_take) {
 }
 
 static tc_err check_level(const Tercet__Pb__Directory *d, struct tc_buf *diag) {
-    if (d->format_level <= SYSTEM_FORMAT_LEVEL)
+    if (d->format_level <= FORMAT_LEVEL_NEWEST)
         return TC_OK;
     if (diag)
         tc_buf_printf(diag,
                       "the cluster uses format level %u, but this version supports levels "
                       "up to %u: start a newer version",
-                      d->format_level, SYSTEM_FORMAT_LEVEL);
+                      d->format_level, FORMAT_LEVEL_NEWEST);
     return TC_EUNSUPPORTED;
 }
 

@@ -1,5 +1,6 @@
 /* GroupControl and rewrite (proto/global.proto). */
 #include "base/minmax.h"
+#include "core/cluster/format_levels.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/global/op.h"
@@ -92,7 +93,7 @@ static tc_err read_contents(struct replica *r, bool fills, struct contents *has)
 
 static bool supports_horizon(const struct replica *r) {
     return r->group.replication.row.horizon_ns != 0 ||
-           store__directory_level(r->store) >= GLOBAL_DELAYED_LEVEL;
+           store__directory_level(r->store) >= FORMAT_LEVEL_DELAYED_VERSIONS;
 }
 
 static tc_err decode_command(const struct global_op *op, struct global_command *ret_command) {
@@ -120,7 +121,7 @@ static tc_err decode_command(const struct global_op *op, struct global_command *
  * out of date. */
 static tc_err admit_row(struct replica *r) {
     if (r->group.replication.row.epoch == 0 &&
-        store__directory_level(r->store) < GLOBAL_FORMAT_LEVEL)
+        store__directory_level(r->store) < FORMAT_LEVEL_GLOBAL_TABLES)
         return store__directory_known(r->store) ? TC_EUNSUPPORTED : TC_EUNAVAILABLE;
     return store__admit_room(r, /* deletes= */ true);
 }

@@ -3,6 +3,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/reader.h"
+#include "core/cluster/format_levels.h"
 #include "engine/store/cluster/clock.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/replication.h"
@@ -14,7 +15,6 @@
 enum {
     AHEAD_MS = 1000,       /* a time further ahead comes from a wrong clock and must not spread */
     PERSIST_EVERY_MS = 20, /* each save writes and syncs a file */
-    STAMP_TIME_LEVEL = 3,  /* the format level from which stamps hold the time */
 };
 
 static bool has_time(uint16_t type) {
@@ -118,7 +118,8 @@ void store__hybrid_time_recover(struct replica *r, const struct paxos_entry *ent
 }
 
 uint64_t store__hybrid_time_for_stamp(const struct store *s, uint64_t time_ns) {
-    return store__directory_level(s) >= STAMP_TIME_LEVEL && !TC_MUTANT("checkpoint-without-time")
+    return store__directory_level(s) >= FORMAT_LEVEL_STAMP_TIMES &&
+                   !TC_MUTANT("checkpoint-without-time")
                ? time_ns
                : 0;
 }

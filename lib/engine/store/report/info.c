@@ -2,6 +2,7 @@
 #include "engine/store/report/info.h"
 
 #include "base/assert.h"
+#include "core/cluster/format_levels.h"
 #include "core/index/index.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/archive/gap.h"
@@ -305,7 +306,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     if (disk.drain)
         reply->disk_drain = (char *)(uintptr_t)disk.drain;
     reply->directory_version = s->cluster.directory->pb ? s->cluster.directory->pb->version : 0;
-    reply->format_level = SYSTEM_FORMAT_LEVEL;
+    reply->format_level = FORMAT_LEVEL_NEWEST;
     reply->format_level_in_force = store__directory_level(s);
     reply->encryption = store__keys_report(s);
     store__archive_identify(s, reply);

@@ -2,6 +2,7 @@
 #include "engine/store/reshape/split.h"
 
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/entry/entry.h"
 #include "core/index/index.h"
 #include "core/key/key.h"
@@ -129,7 +130,7 @@ static struct tc_slice split_point(const struct replica *r, struct tc_slice key)
 size_t store__split_key_bytes_max(const struct replica *r) {
     if (store__schema_splits_at_hashes(r))
         return STORE_KEY_HASH_BYTES;
-    if (store__directory_level(r->store) < ARCHIVE_LONG_KEYS_LEVEL)
+    if (store__directory_level(r->store) < FORMAT_LEVEL_LONG_KEYS)
         return ARCHIVE_SHORT_KEY_BYTES_MAX;
     return store__aux_is_global(r) ? (size_t)INDEX_KEY_BYTES_MAX : (size_t)KEY_BYTES_MAX;
 }

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "engine/btree/reads.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
@@ -16,7 +17,6 @@
 #include <stdlib.h>
 
 enum {
-    RUNS_LEVEL = 3,
     RUNS_FROM_BYTES = 4 << 20,
     RUNNING_MAX = 4,       /* per store; congested replicas may double it */
     BASE_REWRITES_MAX = 2, /* they take long, and must leave turns for the runs */
@@ -182,7 +182,7 @@ static void update_tree_options(struct replica *r) {
     struct store *s = r->store;
     const struct btree_keys keys = store__tree_keys(s);
     lsm_set_keys(r->tree, &keys);
-    if (store__directory_level(s) >= RUNS_LEVEL || TC_MUTANT("runs-before-finalize"))
+    if (store__directory_level(s) >= FORMAT_LEVEL_SORTED_RUNS || TC_MUTANT("runs-before-finalize"))
         lsm_allow_runs(r->tree, runs_from_bytes(s));
 }
 

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/paxos/commit_notice.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
@@ -65,7 +66,7 @@ static bool is_write_due(const struct replica *r) {
         return false; /* the transaction may have been acknowledged */
     if (row)
         return !matches_schema(r) || has_aged(r, row);
-    return wanted_count(r) > 0 && (store__directory_level(r->store) >= CAPTURE_FORMAT_LEVEL ||
+    return wanted_count(r) > 0 && (store__directory_level(r->store) >= FORMAT_LEVEL_STREAMS ||
                                    TC_MUTANT("stream-ignores-format-level"));
 }
 

@@ -1,6 +1,7 @@
 /* PREPARE and DECIDE: evaluates a transaction's actions, and either locks their items or writes
  * them together with the decision. */
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
 #include "engine/store/cluster/directory.h"
@@ -153,7 +154,7 @@ static tc_err add_lock(struct txn_op *op, size_t i, struct tc_slice item,
                             .item = item};
     struct tc_buf key = {0}, value = {0};
     if (group.phase != GLOBAL_REGIONAL &&
-        store__directory_level(op->r->store) >= GLOBAL_DELAYED_LEVEL)
+        store__directory_level(op->r->store) >= FORMAT_LEVEL_DELAYED_VERSIONS)
         lock.time_ns = op->entry.hlc_ns;
     memcpy(lock.txid, op->req->txid.data, TXN_ID_BYTES);
     memcpy(lock.token, op->req->token.data, TXN_ID_BYTES);

@@ -1,6 +1,7 @@
 /* The outcome rows that a primary partition keeps for committed transactions, and queries about
  * them. */
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/item/item.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/replica/read.h"
@@ -8,10 +9,6 @@
 #include "engine/store/txn/step.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
-
-enum {
-    ITEM_UNITS_LEVEL = 4, /* format level from which outcomes have item_units */
-};
 
 tc_err store__txn_find_outcome(struct txn_op *op, struct txn_outcome *ret) {
     struct tc_buf key = {0};
@@ -87,7 +84,7 @@ bool store__txn_respond_if_decided(struct txn_op *op) {
 /* Complete the coordinator's list with the sizes of the actions that were evaluated here. */
 static struct tc_slice complete_item_units(const struct txn_op *op) {
     const struct tc_slice given = proto_slice(op->req->item_units);
-    if (given.len > TXN_PARTS_MAX || store__directory_level(op->r->store) < ITEM_UNITS_LEVEL)
+    if (given.len > TXN_PARTS_MAX || store__directory_level(op->r->store) < FORMAT_LEVEL_ITEM_UNITS)
         return TC_SLICE_EMPTY;
     uint8_t *units = store__txn_scratch(op, given.len, 1);
     if (units == NULL)

@@ -1,5 +1,6 @@
 /* Validates, admits and dispatches the transaction steps that a leader receives. */
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/item/item.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
@@ -27,7 +28,7 @@ void store__txn_fill_fencing_token(struct txn_op *op) {
     op->pass.group_id = p.group_id;
     op->pass.term = p.term;
     op->pass.number = p.number;
-    op->pass.claims_tokens = store__directory_level(op->r->store) >= STORE_TXN_CLAIM_LEVEL;
+    op->pass.claims_tokens = store__directory_level(op->r->store) >= FORMAT_LEVEL_TOKEN_CLAIMS;
     op->reply.pass = &op->pass;
 }
 
@@ -214,7 +215,7 @@ static void serve_step(struct store *s, uint64_t token, void *request) {
     struct replica *r = store__find(s, req->group_id);
     struct tc_slice key = TC_SLICE_EMPTY;
     tc_err err = request_is_valid(req) ? TC_OK : TC_EINVAL;
-    if (err == TC_OK && store__directory_level(s) < STORE_TXN_LEVEL)
+    if (err == TC_OK && store__directory_level(s) < FORMAT_LEVEL_TRANSACTIONS)
         err = store__directory_known(s) ? TC_EUNSUPPORTED : TC_EUNAVAILABLE;
     if (err == TC_OK && (err = admit_keys(r, req, &key)) != TC_OK)
         r = store__seal_target(r, key, /* before= */ false);

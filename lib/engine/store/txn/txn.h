@@ -17,8 +17,6 @@
 #include "engine/store/store_private.h"
 
 enum {
-    STORE_TXN_LEVEL = 2,       /* format level from which transactions are supported */
-    STORE_TXN_CLAIM_LEVEL = 3, /* format level from which tokens are claimed */
     STORE_TXN_BUCKETS = 256,
     STORE_TXN_SHOWN_MAX = 16, /* locks listed in NodeInfo */
 };

@@ -1,5 +1,6 @@
 #include "replicator/global/serve/sync.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/global/version.h"
 #include "replicator/global/link/checkpoint.h"
 #include "replicator/global/serve/quota.h"
@@ -54,7 +55,7 @@ tc_err global__check_config(struct global_replica *r, const char *from,
     TC_TRY(global__get_record(t, SYSTEM_KIND_LEVEL, "formats", &record));
     const bool has_nul = schema_settings_have_nul_names(proto_slice(config->settings));
     const unsigned level =
-        has_nul ? (unsigned)SCHEMA_NUL_NAMES_LEVEL : (unsigned)GLOBAL_FORMAT_LEVEL;
+        has_nul ? (unsigned)FORMAT_LEVEL_NUL_NAMES : (unsigned)FORMAT_LEVEL_GLOBAL_TABLES;
     if (record.version < level)
         return global__reject(
             t, reply, GLOBAL_FAULT(UNSUPPORTED),

@@ -1,5 +1,6 @@
 /* StartBulkPutItems: check the format level, read the table, check the existing operations, and
  * create the next record. */
+#include "core/cluster/format_levels.h"
 #include "router/api/bulk/api_write_bulk.h"
 #include "router/exec/access/exec_access.h"
 #include "router/exec/bulk/exec_bulk.h"
@@ -206,5 +207,5 @@ void exec__start_bulk(struct exec_op *op) {
     s->record.confined = !access_is_root(op->req->access);
     set_request(op, s);
     op->state = s;
-    exec__require_level(op, BULK_FORMAT_LEVEL, "Bulk operations", read_table);
+    exec__require_level(op, FORMAT_LEVEL_BULK_PUTS, "Bulk operations", read_table);
 }

@@ -1,5 +1,6 @@
 /* Converts a resource policy between the client's form and the stored form. */
 #include "base/minmax.h"
+#include "core/cluster/format_levels.h"
 #include "iam/account.h"
 #include "iam/registry/registry.h"
 #include "router/access/access.h"
@@ -14,7 +15,6 @@
 
 enum {
     DOCUMENT_BYTES_MAX = 20 * 1024, /* including white space */
-    FORMAT_LEVEL = 3,
     IDENTITIES_POLL_NS = 100 * 1000 * 1000,
 };
 
@@ -40,7 +40,7 @@ static void on_identities_read(struct route_call *call, tc_err err, const Protob
     }
     op->substep = p->substep;
     if (err == TC_OK)
-        exec__require_level(op, FORMAT_LEVEL, "Resource policies", p->then);
+        exec__require_level(op, FORMAT_LEVEL_RESOURCE_POLICIES, "Resource policies", p->then);
     else
         exec__storage_error(op, err, NULL);
 }

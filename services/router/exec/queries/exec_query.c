@@ -1,15 +1,12 @@
 /* Validates a Query or Scan and translates it into a range of storage keys. */
 #include "base/name_text.h"
+#include "core/cluster/format_levels.h"
 #include "core/key/key.h"
 #include "router/exec/access/exec_access.h"
 #include "router/exec/queries/exec_page.h"
 #include "router/exec/records/exec_record.h"
 
 #define OUTSIDE_PREDICATE "The provided starting key does not match the range key predicate"
-
-enum {
-    FINAL_KEY_LEVEL = 4, /* below it, an older router may return a final key as LastEvaluatedKey */
-};
 
 static const struct api_read_page *page_request(const struct exec_op *op) {
     return op->req->input;
@@ -178,7 +175,7 @@ static void reject_final_start(struct route_call *call, tc_err err, const Protob
     bool found;
     (void)partition;
     if (exec__record_decode(err, reply, &level, &found) != TC_OK || !found ||
-        level.version < FINAL_KEY_LEVEL)
+        level.version < FORMAT_LEVEL_FINAL_KEYS)
         exec__page_run(op);
     else if (op->table->descriptor->n_keys == 1)
         exec__fail(op, API_VALIDATION,

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "base/utf8.h"
+#include "core/cluster/format_levels.h"
 #include "core/stream/capture.h"
 #include "daemon/worker.h"
 #include "proto/stream.pb-c.h"
@@ -99,5 +100,5 @@ void exec__require_streams(struct exec_op *op, void (*then)(struct exec_op *op))
     TC_ASSERT(p != NULL);
     p->then = then;
     op->substep = p;
-    exec__require_level(op, CAPTURE_FORMAT_LEVEL, "Streams", probe_daemon);
+    exec__require_level(op, FORMAT_LEVEL_STREAMS, "Streams", probe_daemon);
 }

@@ -1,5 +1,6 @@
 #include "router/exec/tables/exec_encryption.h"
 
+#include "core/cluster/format_levels.h"
 #include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/records/exec_record.h"
@@ -49,7 +50,7 @@ void exec__require_encryption(struct exec_op *op, const struct api_sse_specifica
     TC_ASSERT(check != NULL);
     *check = (struct encryption_check){.substep = op->substep, .then = then};
     op->substep = check;
-    exec__require_level(op, SYSTEM_ENCRYPTION_LEVEL, "Encrypted tables", read_generation);
+    exec__require_level(op, FORMAT_LEVEL_ENCRYPTION, "Encrypted tables", read_generation);
 }
 
 enum api_error exec__start_encryption(const struct exec_settings *c,

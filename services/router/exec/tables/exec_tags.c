@@ -5,13 +5,10 @@
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
+#include "core/cluster/format_levels.h"
 #include "schema/arn.h"
 
 #include <stdlib.h>
-
-enum {
-    STREAM_TAGS_FORMAT_LEVEL = 4,
-};
 
 /* ---- the tags in a record */
 
@@ -138,7 +135,7 @@ static enum api_error change_table(struct exec_op *op, Tercet__Pb__TableDescript
 
 void exec__change_tags(struct exec_op *op) {
     if (exec__names_stream(op))
-        exec__require_level(op, STREAM_TAGS_FORMAT_LEVEL, "Tags on streams", exec__stream_property);
+        exec__require_level(op, FORMAT_LEVEL_STREAM_TAGS, "Tags on streams", exec__stream_property);
     else
         exec__table_change(op, &(struct exec_change){.table_name = api_arn_name(arn_of(op)),
                                                      .missing = EXEC_MISSING_ARN,

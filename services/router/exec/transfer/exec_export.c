@@ -1,5 +1,6 @@
 /* ExportTableToPointInTime, DescribeExport and ListExports. The router only writes and reads job
  * records; tercet-backup runs the export. */
+#include "core/cluster/format_levels.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/transfer/exec_job.h"
 
@@ -213,7 +214,7 @@ void exec__export(struct exec_op *op) {
     if (in->filter && !exec__compile_export_filter(op, in->filter))
         exec__invalid(op);
     else if (in->filter || in->format == API_FORMAT_ION)
-        exec__require_level(op, EXEC_ION_AND_FILTER_LEVEL, "Ion exports and filtered exports",
+        exec__require_level(op, FORMAT_LEVEL_ION_AND_FILTERS, "Ion exports and filtered exports",
                             read_source);
     else
         read_source(op);

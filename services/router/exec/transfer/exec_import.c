@@ -1,6 +1,7 @@
 /* ImportTable, DescribeImport and ListImports. ImportTable writes the job record and then the
  * record of the new table. If it is interrupted in between, a retry with the same token finishes
  * it. */
+#include "core/cluster/format_levels.h"
 #include "router/access/access.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_encryption.h"
@@ -269,7 +270,7 @@ static void check_encryption(struct exec_op *op) {
 void exec__import(struct exec_op *op) {
     const struct api_import *in = op->req->input;
     if (in->format == API_FORMAT_ION)
-        exec__require_level(op, EXEC_ION_AND_FILTER_LEVEL, "Ion imports", check_encryption);
+        exec__require_level(op, FORMAT_LEVEL_ION_AND_FILTERS, "Ion imports", check_encryption);
     else
         check_encryption(op);
 }

@@ -7,11 +7,6 @@
 #include "router/api/transfer/api_types_transfer.h"
 #include "router/api/transfer/api_write_transfer.h"
 
-enum {
-    /* Earlier daemons would run a job without regard to the Ion format or a filter. */
-    EXEC_ION_AND_FILTER_LEVEL = 3,
-};
-
 /* Convert between enum api_data_format and the format in a job's record. */
 Tercet__Pb__DataFormat exec__stored_format(unsigned format);
 unsigned exec__api_format(Tercet__Pb__DataFormat format);

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "core/entry/change.h"
 #include "core/index/index_aux.h"
 #include "core/paxos/entry.h"
@@ -65,7 +66,7 @@ static const char *replay_row(struct change_checker *c, uint64_t index, const st
     tc_buf_clear(&c->rows[c->group]);
     tc_buf_append_slice(&c->rows[c->group], value);
     const struct capture_row row = current_row(c);
-    if (c->w->swarm.format_level < CAPTURE_FORMAT_LEVEL)
+    if (c->w->swarm.format_level < FORMAT_LEVEL_STREAMS)
         return "a capture row is written before the upgrade is finalized";
     if (e->mutation_count != 1)
         return "the capture row is not the only mutation";
@@ -121,7 +122,7 @@ static void check_final_row(const struct change_checker *c) {
     const uint32_t root = w->groups[c->group].root;
     const struct capture_row row = current_row(c);
     const bool captures =
-        w->swarm.format_level >= CAPTURE_FORMAT_LEVEL &&
+        w->swarm.format_level >= FORMAT_LEVEL_STREAMS &&
         (w->swarm.indexed ? root == w->index.base : world_has_derived_rows(w, root));
     bool matches = row.count == (captures ? w->captures.wanted_count : 0);
     for (size_t i = 0; matches && i < row.count; i++)

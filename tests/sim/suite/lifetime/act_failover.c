@@ -2,6 +2,7 @@
  * second one, and the first one returns. Nothing from before the crash may replace a rewrite. */
 #include "base/minmax.h"
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "core/global/version.h"
 #include "sim/suite/client/client.h"
 #include "sim/suite/global/regions.h"
@@ -314,7 +315,7 @@ void life_act_fail_over(void) {
     REGIONS_EACH(regions_all()) {
         life_heal();
     }
-    if (life_profile.first_level < GLOBAL_DELAYED_LEVEL) {
+    if (life_profile.first_level < FORMAT_LEVEL_DELAYED_VERSIONS) {
         life_finalize_upgrade();
         life_sleep_ms(LEVEL_MS);
     }

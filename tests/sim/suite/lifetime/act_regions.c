@@ -1,6 +1,7 @@
 /* Actions on global tables. The model describes the first region, and a table's replica in the
  * second one must converge on it. Concurrent writes are left to the global scenario. */
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "core/global/version.h"
 #include "sim/suite/global/regions.h"
 
@@ -118,7 +119,7 @@ static void write_remotely(struct life_table *t, uint32_t key) {
 /* At format level 3, a deletion by TTL gets the current time. */
 static bool may_lose_to_expiry(const struct life_table *t, uint32_t key) {
     const struct life_item old = life_model_item(t, key);
-    return life_profile.first_level < GLOBAL_DELAYED_LEVEL &&
+    return life_profile.first_level < FORMAT_LEVEL_DELAYED_VERSIONS &&
            life_model_due_ms(t, &old) <= life_now_ms() + LIFE_HOUR_MS;
 }
 

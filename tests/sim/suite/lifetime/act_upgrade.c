@@ -1,6 +1,7 @@
 /* Clusters that start at an older format level, and `tercet upgrade finalize`. All daemons are of
  * this build, as they are at the end of a rolling upgrade. */
 #include "base/probe.h"
+#include "core/cluster/format_levels.h"
 #include "engine/system/system.h"
 #include "sim/suite/global/regions.h"
 
@@ -25,13 +26,13 @@ tc_err __wrap_catalog_write(struct catalog *c, const struct system_record *r, ui
 }
 
 uint32_t life_format_level(void) {
-    return finalized >> life.suite->region & 1 ? SYSTEM_FORMAT_LEVEL : life_profile.first_level;
+    return finalized >> life.suite->region & 1 ? FORMAT_LEVEL_NEWEST : life_profile.first_level;
 }
 
 void life_finalize_upgrade(void) {
     const uint64_t since_ns = life.suite->now_ns;
     struct tc_buf out = {0};
-    if (life_format_level() == SYSTEM_FORMAT_LEVEL)
+    if (life_format_level() == FORMAT_LEVEL_NEWEST)
         return;
     while (life_tool(&out, "upgrade finalize %s", life_tool_cluster()) != 0 &&
            life_poll(since_ns, "tercet upgrade finalize fails: %.*s",
@@ -61,7 +62,7 @@ void life_run_level_2(void) {
 
 void life_upgrade_step(void) {
     REGIONS_EACH(regions_all()) {
-        if (life_format_level() < SYSTEM_FORMAT_LEVEL && life_one_in(FINALIZE_ONE_IN))
+        if (life_format_level() < FORMAT_LEVEL_NEWEST && life_one_in(FINALIZE_ONE_IN))
             life_finalize_upgrade();
     }
 }

@@ -1,5 +1,6 @@
 #include "sim/suite/lifetime/profile.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/item/item.h"
 #include "core/json/json.h"
 #include "engine/system/system.h"
@@ -61,16 +62,16 @@ static void spell_names(struct tc_slice prefix) {
 }
 
 void life_profile_init(void) {
-    life_profile = (struct life_profile){.first_level = SYSTEM_FORMAT_LEVEL};
+    life_profile = (struct life_profile){.first_level = FORMAT_LEVEL_NEWEST};
     spell_names(TC_SLICE_EMPTY);
 }
 
 /* Regions and encryption need level 3 from the start, and U+0000 in a schema needs level 4. */
 static uint32_t draw_first_level(struct tc_prng *prng) {
     if (life_profile.odd_names || !tc_prng_chance(prng, 1, 3))
-        return SYSTEM_FORMAT_LEVEL;
+        return FORMAT_LEVEL_NEWEST;
     const bool needs_level_3 = life.suite->swarm.replicators > 0 || life_has_root_key();
-    return (uint32_t)tc_prng_between(prng, needs_level_3 ? 3 : 2, SYSTEM_FORMAT_LEVEL - 1);
+    return (uint32_t)tc_prng_between(prng, needs_level_3 ? 3 : 2, FORMAT_LEVEL_NEWEST - 1);
 }
 
 void life_profile_draw(void) {

@@ -1,6 +1,7 @@
 /* Tests which groups the intake keeps in memory. */
 #include "test_intake.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/paxos/paxos.h"
 #include "engine/intake/intake.h"
 #include "env/sim/sim.h"
@@ -38,7 +39,7 @@ static struct intake_reply offer(struct rig *r, uint64_t group_id, uint64_t inde
         .index = index, .ballot = 4, .chain = chain_at(group_id, index), .type = PAXOS_LEAD};
     struct intake_offer o = {.segment = {.group_id = group_id, .first = index, .last = index},
                              .replica_id = 1,
-                             .format_level = INTAKE_BUNDLES_LEVEL};
+                             .format_level = FORMAT_LEVEL_BUNDLES};
     struct intake_reply reply;
     struct tc_buf entries = {0};
     if (index != 0) {

@@ -1,6 +1,7 @@
 /* What one segment costs when a busy partition has a full recovery window. */
 #include "meter.h"
 
+#include "core/cluster/format_levels.h"
 #include "core/paxos/paxos.h"
 #include "engine/intake/intake.h"
 
@@ -59,7 +60,7 @@ static uint64_t archive_segment(struct meter *s, struct intake *in, uint32_t for
 static uint64_t most_of(struct meter *s, struct intake *in, int segments) {
     uint64_t most = 0;
     for (int i = 0; i < segments; i++) {
-        uint64_t bytes = archive_segment(s, in, ARCHIVE_SEALED_LEVEL);
+        uint64_t bytes = archive_segment(s, in, FORMAT_LEVEL_SEALED_MANIFESTS);
         most = bytes > most ? bytes : most;
     }
     return most;
@@ -128,11 +129,11 @@ static void test_sealing_waits_for_the_format_level(void **state) {
     add_segments(&m, 4 * RUN_SEGMENTS);
     OK(archive_manifest_store(&s.store, &m));
     struct intake *in = intake_new(&s.store, /* compress= */ false);
-    (void)archive_segment(&s, in, ARCHIVE_SEALED_LEVEL - 1);
+    (void)archive_segment(&s, in, FORMAT_LEVEL_SEALED_MANIFESTS - 1);
     assert_int_equal(newest_format(&s, 2), 1);
-    (void)archive_segment(&s, in, ARCHIVE_SEALED_LEVEL);
+    (void)archive_segment(&s, in, FORMAT_LEVEL_SEALED_MANIFESTS);
     assert_int_equal(newest_format(&s, 3), 4);
-    assert_in_range(archive_segment(&s, in, ARCHIVE_SEALED_LEVEL), 1, 1000);
+    assert_in_range(archive_segment(&s, in, FORMAT_LEVEL_SEALED_MANIFESTS), 1, 1000);
     intake_free(in);
 
     for (int i = 0; i <= 4096; i++) { /* more snapshots than older releases read */

@@ -1,5 +1,7 @@
 #include "fixture.h"
 
+#include "core/cluster/format_levels.h"
+
 #include <stdlib.h>
 
 struct tc_arena arena;
@@ -13,7 +15,7 @@ static int setup_with(struct store_options options) {
     options.runs_from_bytes = 64 << 10;
     cluster_init(&cluster, 32, &options);
     cluster.epoch = 0;
-    cluster.format_level = GLOBAL_FORMAT_LEVEL;
+    cluster.format_level = FORMAT_LEVEL_GLOBAL_TABLES;
     cluster_report_directory(&cluster, 1);
     cluster_create_group(&cluster);
     (void)cluster_wait_leader(&cluster);

@@ -1,5 +1,6 @@
 #include "fixture.h"
 
+#include "core/cluster/format_levels.h"
 #include "engine/store/group/replication.h"
 
 #include <stdio.h>
@@ -11,7 +12,7 @@ int global_setup(void **state) {
     (void)state;
     start_cluster(NULL);
     cluster.epoch = 0;
-    cluster.format_level = GLOBAL_FORMAT_LEVEL;
+    cluster.format_level = FORMAT_LEVEL_GLOBAL_TABLES;
     cluster_report_directory(&cluster, 2);
     run_for(100);
     return 0;

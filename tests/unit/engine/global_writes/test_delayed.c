@@ -2,6 +2,7 @@
  * stays below that time until then. */
 #include "fixture.h"
 
+#include "core/cluster/format_levels.h"
 #include "engine/store/group/replication.h"
 
 #include <inttypes.h>
@@ -18,7 +19,7 @@ static uint64_t position_ns(void) {
 
 /* Commit a transaction, and leave its lock on X. */
 static struct attempt leave_lock(uint64_t *ret_locked_ns) {
-    raise_level(GLOBAL_DELAYED_LEVEL);
+    raise_level(FORMAT_LEVEL_DELAYED_VERSIONS);
     FENCE(GID, 1);
     injected_error = TC_EUNAVAILABLE; /* the leader cannot resolve locks by itself */
     struct attempt a = begin_attempt(1, 1);
@@ -61,7 +62,7 @@ static void an_item_expires_just_after_the_horizon(void **state) {
     (void)state;
     struct global_version version;
     char json[200];
-    raise_level(GLOBAL_DELAYED_LEVEL);
+    raise_level(FORMAT_LEVEL_DELAYED_VERSIONS);
     index_install_schema(&cluster, 1);
     FENCE(GID, 1);
     (void)snprintf(json, sizeof json, ITEM("p", "a", "1", T("%" PRIu64)),
@@ -93,7 +94,7 @@ static void a_horizon_needs_the_format_level(void **state) {
 
 static void a_table_without_ttl_has_no_horizon(void **state) {
     (void)state;
-    raise_level(GLOBAL_DELAYED_LEVEL);
+    raise_level(FORMAT_LEVEL_DELAYED_VERSIONS);
     FENCE(GID, 1);
     mark(0, wall_ns());
     assert_true(!row.expires && row.horizon_ns == 0);

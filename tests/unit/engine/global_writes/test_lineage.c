@@ -1,6 +1,7 @@
 /* Splits, merges and recoveries of a global table's groups. */
 #include "fixture.h"
 
+#include "core/cluster/format_levels.h"
 #include "engine/store/group/group.h"
 #include "engine/store/store_import.h"
 
@@ -147,7 +148,7 @@ static void a_lock_from_before_a_recovery_keeps_its_time_and_delays_the_fence(vo
 
 static void a_recovered_lock_with_a_time_keeps_it(void **state) {
     (void)state;
-    raise_level(GLOBAL_DELAYED_LEVEL);
+    raise_level(FORMAT_LEVEL_DELAYED_VERSIONS);
     FENCE(GID, 1);
     injected_error = TC_EUNAVAILABLE;
     struct attempt a = begin_attempt(1, 1);

@@ -1,6 +1,7 @@
 /* The directory of nodes, which autoadmin sends and each store persists. */
 #include "cluster.h"
 
+#include "core/cluster/format_levels.h"
 #include "engine/store/runtime/file.h"
 #include "engine/system/system.h"
 #include "env/fs.h"
@@ -55,7 +56,7 @@ static void a_newer_format_level_prevents_opening(void **state) {
     struct store *store = NULL;
     Tercet__Pb__Directory d = TERCET__PB__DIRECTORY__INIT;
     d.version = 5;
-    d.format_level = SYSTEM_FORMAT_LEVEL + 1;
+    d.format_level = FORMAT_LEVEL_NEWEST + 1;
     assert_int_equal(store_set_directory(n->store, &d), TC_EUNSUPPORTED);
     cluster_stop(c, 0, /* power_loss= */ false);
     tc_buf_append_u8(&file, 1);
@@ -67,7 +68,7 @@ static void a_newer_format_level_prevents_opening(void **state) {
     assert_int_equal(store_open(&n->env, "d", &o, &diag, &store), TC_EUNSUPPORTED);
     tc_buf_append_u8(&diag, 0);
     assert_non_null(strstr((const char *)diag.data, "start a newer version"));
-    d.format_level = SYSTEM_FORMAT_LEVEL;
+    d.format_level = FORMAT_LEVEL_NEWEST;
     file.len = 1;
     proto_append(&file, &d.base);
     assert_int_equal(store__file_save(n->env.fs, "d", "directory", tc_buf_slice(&file)), TC_OK);

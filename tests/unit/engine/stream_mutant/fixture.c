@@ -1,6 +1,7 @@
 #include "fixture.h"
 
 #include "base/mutant.h"
+#include "core/cluster/format_levels.h"
 #include "core/entry/change.h"
 #include "engine/archive/segment.h"
 
@@ -12,7 +13,7 @@ int stream_setup(void **state) {
     (void)state;
     start_cluster(tc_mutant);
     cluster.epoch = 0;
-    cluster.format_level = CAPTURE_FORMAT_LEVEL;
+    cluster.format_level = FORMAT_LEVEL_STREAMS;
     cluster_report_directory(&cluster, 2);
     next_index = 1;
     const struct index_schema s = next_schema();
