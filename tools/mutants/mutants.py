@@ -19,6 +19,7 @@ Usage: tools/mutants/mutants.py [--quick] [--list] [--check] [--jobs N] [--bin D
 """
 import argparse
 import concurrent.futures
+import functools
 import os
 import pathlib
 import re
@@ -118,6 +119,11 @@ def run(command):
     return done.returncode, done.stdout.decode(errors="replace")
 
 
+@functools.cache
+def passes_without_mutant(*command: object) -> bool:
+    return run(command)[0] == 0
+
+
 def run_seeds(m, build):
     if m.folder not in SIMULATORS:
         raise ListError(f"{m.folder}/mutants.txt: no simulator is known for this folder; add it to SIMULATORS")
@@ -129,6 +135,9 @@ def run_seeds(m, build):
     said = failed.findall(out)
     if code == 0:
         return False, f"survives {m.count} seeds"
+    first, count = (int(said[-1][0]), 1) if said else (m.first, m.count)
+    if not passes_without_mutant(build / "bin" / program, *scenario, "--seed", first, "--seeds", count):
+        return False, f"--seed {first} --seeds {count} also fails without the mutant"
     return True, f"seed {said[-1][0]}: {said[-1][1]}" if said else "assertion"
 
 
@@ -199,15 +208,18 @@ def main():
             return 0
         build = pathlib.Path(args.bin).resolve()
         with concurrent.futures.ThreadPoolExecutor(max_workers=args.jobs) as pool:
-            caught = 0
+            caught = []
             for row in pool.map(lambda m: judge(m, build), mutants):
                 print_row(*row)
-                caught += row[1]
+                caught += [row[0]] if row[1] else []
     except (ListError, OSError) as e:
         print(f"./dev mutants: {e}", file=sys.stderr)
         return 2
-    print(f"caught {caught} of {len(mutants)}")
-    return 0 if caught == len(mutants) else 1
+    shipped = {name for name, place in patch_points().items() if place.parts[0] != "tests"}
+    for ships, kind in ((True, "mutants of the product"), (False, "faults in the simulators' own code")):
+        counts = [sum((m.id in shipped) == ships for m in some) for some in (caught, mutants)]
+        print(f"caught {counts[0]} of {counts[1]} {kind}")
+    return 0 if len(caught) == len(mutants) else 1
 
 
 if __name__ == "__main__":
