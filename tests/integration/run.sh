@@ -22,7 +22,8 @@ PIP_NO_DEPS=1 ./venv.sh "$build/venv" requirements.txt
 api=(test_{indexes,released,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
 slow=(test_{disaster,deploy,region_runbooks,backup_retention,status_faults,rollback,survival,archive_size,heal,recover,split,archive_owner}.py
   test_{recover_unfinished,upgrade,backup_api,archivers,hot,scrub,archive,memds,status,operator}.py)
-mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}")")
+own_steps=(test_{kubernetes_tokens,real_key_services}.py) # ./dev test tokens keys
+mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}" "${own_steps[@]}")")
 
 if [[ $* != --api ]] && ! cmp -s js/package-lock.json "$TERCET_JS/installed.json"; then
   mkdir -p "$TERCET_JS"
@@ -40,7 +41,7 @@ run_pytest() {
     fi
     args+=("$arg")
   done
-  "$build/venv/bin/python" -m pytest -q -x -rfEs -p no:cacheprovider "${args[@]}"
+  "$build/venv/bin/python" ../../tools/test/cpu_time.py "$build/venv/bin/python" -m pytest -q -x -rfEs -p no:cacheprovider "${args[@]}"
 }
 case $* in
   --api) files=("${api[@]}") ;;
@@ -53,11 +54,11 @@ esac
 run_file() {
   local out code=0 ports=$((20000 / jobs))
   local first=$((10000 + SLOT * ports))
-  out=$(TERCET_TEST_PORTS=$first-$((first + ports - 1)) run_pytest "$1" 2>&1) || code=$?
+  out=$(TERCET_TEST_PORTS=$first-$((first + ports - 1)) run_pytest "$1" --junitxml="$build/test-times/${1%.py}.xml" 2>&1) || code=$?
   if ((code)); then
     echo "$out"
   else
-    echo "$1: ${out##*$'\n'}"
+    echo "$1: $(tail -2 <<<"$out" | sed 'N; s/\n/, /')"
     grep '^SKIPPED' <<<"$out" || true
   fi
   return "$code"

@@ -3,7 +3,7 @@
 
 standard_steps=(format lint release unit api)
 # The step after cluster must wait for the background work, which would starve next to console, chaos or upgrade.
-long_steps=(chart console cluster mutants sim models asan tsan fuzz tidy policies chaos upgrade)
+long_steps=(chart console cluster mutants sim models asan tsan fuzz tidy policies package chaos upgrade)
 
 list_steps() {
   cat <<'TEXT'
@@ -64,6 +64,7 @@ step_lint() {
     tools/lint/docs.py
     'tools/mutants/mutants.py --check'
     'python3 tools/compat/compat.py --check'
+    'python3 tools/test/test_release.py --quiet'
   )
   printf '%s\n' "${lints[@]}" | xargs -d '\n' -n 1 -P "$jobs" sh -c
 }
@@ -186,6 +187,45 @@ step_deploy() { packages tests/deploy/packages.txt && package && tests/deploy/ru
 
 step_compose() { packages tests/compose/packages.txt && build release && tests/compose/run.sh build/release; }
 
+step_package() {
+  packages tests/package/packages.txt
+  package
+  tests/package/run.sh build/release/tercet_*.deb
+}
+
+step_integration() {
+  packages tests/integration/packages.txt tests/integration/client_packages.txt
+  build release
+  TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/release
+}
+
+# Many tests kill and restart daemons, and would not notice one that a sanitizer has stopped.
+step_integration_asan() {
+  packages tests/integration/packages.txt tests/integration/client_packages.txt
+  build dev
+  local reports code=0
+  reports=$(mktemp -d "$root/build/dev/reports.XXXX")
+  ASAN_OPTIONS=log_path=$reports/asan UBSAN_OPTIONS=log_path=$reports/ubsan TERCET_TEST_JOBS=${TERCET_TEST_JOBS:-1} \
+    TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/dev || code=$?
+  rmdir "$reports" 2>/dev/null || { head -v -n 30 "$reports"/*; return 1; }
+  return "$code"
+}
+
+step_console_all() {
+  packages tests/console/packages.txt
+  build release
+  TERCET_TEST_LARGE_EXPORT=1 TERCET_CONSOLE_REGIONS=1 tests/console/run.sh build/release --screenshots="$root/build/release/screenshots"
+}
+
+step_keys() {
+  command -v micromamba >/dev/null || { echo "keys: skipped: install micromamba, which is needed to install Vault and moto"; return; }
+  packages tests/integration/packages.txt tests/integration/client_packages.txt
+  build release
+  local programs
+  programs=$(tools/test/conda_programs.sh vault=2.0.1 moto=5.1.22)
+  TERCET_TEST_VAULT=$programs/vault TERCET_TEST_MOTO=$programs/moto_server tests/integration/run.sh build/release test_real_key_services.py
+}
+
 step_helm() { build release && tests/helm/run.sh build/release; }
 
 step_tokens() {
@@ -243,6 +283,7 @@ run_tests() {
     '') steps=("${standard_steps[@]}") ;;
     --full) steps=("${standard_steps[@]}" "${long_steps[@]}") overlap=1 ;;
     --rest) steps=("${long_steps[@]}") overlap=1 ;;
+    --release | --release\ *) exec tools/test/release.py "${@:2}" ;;
     --list | --help | -h) list_steps && return ;;
   esac
   for step in "${steps[@]}"; do

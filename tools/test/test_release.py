@@ -1,0 +1,36 @@
+"""The release check's verdicts, and how it resumes."""
+import pathlib
+import re
+import tempfile
+import unittest
+
+import release
+
+
+class ReleaseCheck(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def check(self, **steps):
+        release.run_steps(steps, self.directory)
+        return release.print_table(steps, self.directory)
+
+    def test_a_skip_is_not_a_pass(self):
+        for output in ("chaos: skipped: it needs root", "== 3 passed, 1 skipped in 2.1s ==", "[  SKIPPED ] test_put", "1 - s3 (Skipped)"):
+            self.assertFalse(self.check(step=f"echo '{output}'"))
+            self.assertEqual(release.load_result(self.directory, "step").status, "SKIPPED")
+
+    def test_a_second_run_repeats_only_what_failed_and_remembers_the_failure(self):
+        self.assertFalse(self.check(first="echo cause; false", second="true"))
+        self.assertTrue(self.check(first="true", second="false"))
+        self.assertIn("failed earlier", release.load_result(self.directory, "first").detail)
+        self.assertEqual((self.directory / "first.failed.log").read_text(), "cause\n")
+
+    def test_every_step_of_dev_test_runs_in_ci_or_in_the_release_check(self):
+        script = (release.ROOT / "tools/test/steps.sh").read_text()
+        in_ci = " ".join(re.findall(r"^\w+_steps=\((.*)\)", script, re.M)).split()
+        self.assertEqual(set(re.findall(r"^step_(\w+)\(\)", script, re.M)), {*in_ci, *release.TEST_STEPS, "background"})
+
+
+if __name__ == "__main__":
+    unittest.main(buffer=True)
