@@ -4,7 +4,6 @@
 
 #include "cluster/status/status.h"
 
-bool archive_is_used_by(const char *role);
 /* Return "" if the cluster has no archive, and NULL if that is unknown. */
 const char *archive_find_url(const struct status *daemons);
 

@@ -150,11 +150,11 @@ static bool add_local(struct cluster *c, const char *data, bool *ret_more) {
         const struct layout_daemon *d = &l.daemons[i];
         char addr[32];
         snprintf(addr, sizeof addr, "127.0.0.1:%u", d->rpc_port);
-        if (strcmp(d->kind, "storage") == 0)
+        if (layout_is(d, DAEMON_STORAGE))
             cluster_add_storage(c, addr);
-        else if (strcmp(d->kind, "scrubber") == 0)
+        else if (layout_is(d, DAEMON_SCRUBBER))
             cluster_add_scrubbers(c, addr);
-        else if (strcmp(d->kind, "router") == 0 && l.listen[0])
+        else if (layout_is(d, DAEMON_ROUTER) && l.listen[0])
             c->public_secret |= router_accepts_public_secret(d->admin_port);
     }
     *ret_more = l.store_threads > 1;

@@ -5,17 +5,13 @@
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "cluster/status/samples.h"
+#include "daemon/kinds.h"
 #include "engine/archive/identity.h"
 #include "iam/admin/admin.h"
 
 #include <unistd.h>
 
 /* ---- the daemons */
-
-static bool uses_root_key(const char *role) {
-    return archive_is_used_by(role) || strcmp(role, "storage") == 0 ||
-           strcmp(role, "router") == 0 || strcmp(role, "trigger") == 0;
-}
 
 /* Return why the daemon could not follow a change, or NULL. */
 static const char *find_obstacle(const struct status_daemon *d, const struct crypto_root *root) {
@@ -39,8 +35,9 @@ bool survey_check_daemons(const struct survey *s, bool archive_is_offline) {
                         "that the other daemons have the same --root-key\n");
     for (size_t i = 0; i < s->daemons.daemon_count; i++) {
         const struct status_daemon *d = &s->daemons.daemons[i];
-        const char *obstacle = uses_root_key(d->role) ? find_obstacle(d, s->root) : NULL;
-        if (archive_is_offline && archive_is_used_by(d->role))
+        const char *obstacle =
+            daemon_kind_needs(d->role, DAEMON_NEEDS_ROOT_KEY) ? find_obstacle(d, s->root) : NULL;
+        if (archive_is_offline && daemon_kind_needs(d->role, DAEMON_NEEDS_ARCHIVE))
             obstacle = d->report ? "is running; stop it for --archive-offline" : NULL;
         if (obstacle)
             printable_fprintf(stderr, "tercet encryption: %s %s\n", d->node, obstacle);

@@ -10,17 +10,24 @@
 #include <unistd.h>
 
 static const struct {
-    const char *kind;
+    enum daemon_id id;
     const char *zones;
 } rows[] = {
-    {"storage", "abc"}, {"memds", "ab"},   {"gac", "ab"},      {"router", "ab"},
-    {"archiver", "a"},  {"scrubber", "a"}, {"autoadmin", "a"}, {"canary", "abc"},
+    {DAEMON_STORAGE, "abc"}, {DAEMON_MEMDS, "ab"},   {DAEMON_GAC, "ab"},
+    {DAEMON_ROUTER, "ab"},   {DAEMON_ARCHIVER, "a"}, {DAEMON_SCRUBBER, "a"},
+    {DAEMON_AUTOADMIN, "a"}, {DAEMON_CANARY, "abc"},
 };
 
 /* Daemons that later releases added, all in zone a. The position determines the ports. */
-static const char *const additions[] = {"backup", "streams", "trigger", "replicator", "console"};
+static const enum daemon_id additions[] = {DAEMON_BACKUP, DAEMON_STREAMS, DAEMON_TRIGGER,
+                                           DAEMON_REPLICATOR, DAEMON_CONSOLE};
 
-const struct layout_daemon layout_relay = {.kind = "relay", .zone = 'a', .node = "links"};
+_Static_assert(sizeof rows / sizeof rows[0] + sizeof additions / sizeof additions[0] ==
+                   DAEMON_KIND_COUNT,
+               "every kind of daemon needs a slot");
+
+static const struct daemon_kind relay_kind = {.name = "relay"};
+const struct layout_daemon layout_relay = {.kind = &relay_kind, .zone = 'a', .node = "links"};
 
 enum {
     ADDITIONS_SLOT = 27, /* after the slots of the largest cluster, so that no other port moves */
@@ -32,14 +39,16 @@ static void set_ports(const struct layout *l, struct layout_daemon *d, size_t sl
 }
 
 /* number counts the zone's daemons of this kind, from 1. */
-static void add_daemon(struct layout *l, const char *kind, char zone, unsigned number,
+static void add_daemon(struct layout *l, enum daemon_id id, char zone, unsigned number,
                        size_t slot) {
     TC_ASSERT(l->count < LAYOUT_DAEMONS_MAX);
     struct layout_daemon *d = &l->daemons[l->count++];
-    *d = (struct layout_daemon){.kind = kind, .zone = zone, .is_addition = slot >= ADDITIONS_SLOT};
-    snprintf(d->node, sizeof d->node, number > 1 ? "%s-%c%u" : "%s-%c", kind, zone, number);
+    *d = (struct layout_daemon){
+        .kind = &daemon_kinds[id], .zone = zone, .is_addition = slot >= ADDITIONS_SLOT};
+    snprintf(d->node, sizeof d->node, number > 1 ? "%s-%c%u" : "%s-%c", d->kind->name, zone,
+             number);
     set_ports(l, d, slot);
-    if (strcmp(kind, "router") == 0)
+    if (id == DAEMON_ROUTER)
         d->http_port = (uint16_t)(l->port + (zone - 'a'));
 }
 
@@ -47,7 +56,7 @@ static void add_daemon(struct layout *l, const char *kind, char zone, unsigned n
 static void assign_store_ports(struct layout *l) {
     uint16_t port = (uint16_t)(l->port + 300);
     for (size_t i = 0; i < l->count; i++) {
-        if (strcmp(l->daemons[i].kind, "storage") != 0)
+        if (!layout_is(&l->daemons[i], DAEMON_STORAGE))
             continue;
         l->daemons[i].rpc_port = port;
         port = (uint16_t)(port + l->store_threads);
@@ -75,13 +84,13 @@ tc_err layout_init(struct layout *l) {
     l->count = 0;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         for (const char *z = rows[i].zones; *z; z++)
-            add_daemon(l, rows[i].kind, *z, 1, l->count);
+            add_daemon(l, rows[i].id, *z, 1, l->count);
     for (unsigned number = 2; number <= l->nodes_per_zone; number++)
         for (const char *z = rows[0].zones; *z; z++)
-            add_daemon(l, rows[0].kind, *z, number, l->count);
+            add_daemon(l, rows[0].id, *z, number, l->count);
     TC_ASSERT(l->count <= ADDITIONS_SLOT);
     for (size_t i = 0; i < sizeof additions / sizeof additions[0]; i++)
-        if (l->regions.count > 0 || strcmp(additions[i], "replicator") != 0)
+        if (l->regions.count > 0 || additions[i] != DAEMON_REPLICATOR)
             add_daemon(l, additions[i], 'a', 1, ADDITIONS_SLOT + i);
     if (l->store_threads > 1)
         assign_store_ports(l);
@@ -175,27 +184,35 @@ const char *layout_router_host(const struct layout *l) {
 }
 
 /* "--storage", "127.0.0.1:8100,127.0.0.1:8101,..." for every daemon of that kind. */
-static void append_address_list(struct layout_args *a, const struct layout *l, const char *option,
-                                const char *kind) {
+static void append_address_list(struct layout_args *a, const struct layout *l,
+                                const struct layout_daemon *client, enum daemon_id id) {
+    bool http = id == DAEMON_ROUTER;
     char list[512] = "";
     size_t used = 0;
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];
-        if (strcmp(d->kind, kind) != 0)
+        if (!layout_is(d, id))
             continue;
-        bool http = strcmp(option, "--routers") == 0;
         used += (size_t)snprintf(list + used, sizeof list - used, "%s%s:%u", used ? "," : "",
                                  http ? layout_router_host(l) : "127.0.0.1",
                                  http ? d->http_port : d->rpc_port);
         TC_ASSERT(used < sizeof list);
     }
-    append_arg(a, "%s", option);
+    const char *option = http ? "routers" : daemon_kinds[id].name;
+    append_arg(a, "--%s", layout_is(client, id) ? "peers" : option);
     append_arg(a, "%s", list);
+}
+
+static void append_peers(const struct layout *l, const struct layout_daemon *d,
+                         struct layout_args *out) {
+    for (enum daemon_id id = 0; id < DAEMON_KIND_COUNT; id++)
+        if (d->kind->peers & DAEMON_BIT(id))
+            append_address_list(out, l, d, id);
 }
 
 static void append_common_args(const struct layout *l, const struct layout_daemon *d,
                                struct layout_args *a) {
-    append_arg(a, "%s/tercet-%s", l->bin, d->kind);
+    append_arg(a, "%s/tercet-%s", l->bin, d->kind->name);
     append_arg(a, "--node");
     append_arg(a, "%s", d->node);
     append_arg(a, "--zone");
@@ -217,9 +234,6 @@ static bool is_unset(const char *variable) {
 }
 
 static void append_replicator_args(const struct layout *l, struct layout_args *a) {
-    append_address_list(a, l, "--storage", "storage");
-    append_address_list(a, l, "--memds", "memds");
-    append_address_list(a, l, "--gac", "gac");
     append_arg(a, "--endpoint");
     append_arg(a, "http://%s:%u", layout_router_host(l), l->port);
     if (is_unset("TERCET_REGION_LISTEN")) {
@@ -239,8 +253,6 @@ static void append_replicator_args(const struct layout *l, struct layout_args *a
 }
 
 static void append_console_args(const struct layout *l, struct layout_args *a) {
-    append_address_list(a, l, "--storage", "storage");
-    append_address_list(a, l, "--routers", "router");
     append_arg(a, "--daemons-file");
     append_arg(a, "%s/" LAYOUT_DAEMONS_FILE, l->data);
     append_arg(a, "--local=true");
@@ -248,42 +260,18 @@ static void append_console_args(const struct layout *l, struct layout_args *a) {
     append_arg(a, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", layout_console_port(l));
 }
 
-static void append_region_args(const struct layout *l, const struct layout_daemon *d,
-                               struct layout_args *a) {
-    bool replicator = strcmp(d->kind, "replicator") == 0;
-    if (replicator || strcmp(d->kind, "router") == 0 || strcmp(d->kind, "trigger") == 0 ||
-        strcmp(d->kind, "canary") == 0 || layout_is_console(d)) {
-        append_arg(a, "--region");
-        append_arg(a, "%s", l->regions.names[l->region]);
-    }
-    if (replicator)
-        append_replicator_args(l, a);
-}
-
 static void append_daemon_args(const struct layout *l, const struct layout_daemon *d,
                                struct layout_args *out) {
-    static const struct {
-        const char *kind;
-        const char *option;
-        const char *of;
-    } links[] = {
-        {"storage", "--memds", "memds"},     {"storage", "--archiver", "archiver"},
-        {"memds", "--peers", "memds"},       {"router", "--memds", "memds"},
-        {"router", "--gac", "gac"},          {"scrubber", "--storage", "storage"},
-        {"backup", "--storage", "storage"},  {"autoadmin", "--storage", "storage"},
-        {"canary", "--routers", "router"},   {"streams", "--storage", "storage"},
-        {"trigger", "--storage", "storage"}, {"trigger", "--routers", "router"},
-    };
     append_common_args(l, d, out);
-    for (size_t i = 0; i < sizeof links / sizeof links[0]; i++)
-        if (strcmp(d->kind, links[i].kind) == 0)
-            append_address_list(out, l, links[i].option, links[i].of);
-    if (strcmp(d->kind, "storage") == 0 && l->store_threads > 1) {
+    /* The replicator's peers follow --region. `tercet local up` would restart it if they moved. */
+    if (!layout_is(d, DAEMON_REPLICATOR))
+        append_peers(l, d, out);
+    if (layout_is(d, DAEMON_STORAGE) && l->store_threads > 1) {
         append_arg(out, "--store-threads");
         append_arg(out, "%u", l->store_threads);
     }
     /* The default assumes that a node has its cgroup to itself. */
-    if (strcmp(d->kind, "storage") == 0 && is_unset("TERCET_CACHE_BYTES")) {
+    if (layout_is(d, DAEMON_STORAGE) && is_unset("TERCET_CACHE_BYTES")) {
         append_arg(out, "--cache-bytes");
         append_arg(out, "256M");
     }
@@ -291,14 +279,12 @@ static void append_daemon_args(const struct layout *l, const struct layout_daemo
         append_arg(out, "--http-listen");
         append_arg(out, "%s:%u", l->listen[0] ? l->listen : "127.0.0.1", d->http_port);
     }
-    bool backup = strcmp(d->kind, "backup") == 0;
-    if (backup || strcmp(d->kind, "archiver") == 0 || strcmp(d->kind, "scrubber") == 0 ||
-        strcmp(d->kind, "streams") == 0) {
+    if (d->kind->needs & DAEMON_NEEDS_ARCHIVE) {
         append_arg(out, "--archive");
         append_arg(out, "%s", l->archive);
     }
     /* Share the scrubber's default, where older clusters have their exports and import sources. */
-    if (backup && is_unset("TERCET_BUCKETS")) {
+    if (layout_is(d, DAEMON_BACKUP) && is_unset("TERCET_BUCKETS")) {
         append_arg(out, "--buckets");
         append_arg(out, "dir:%s/scrubber-a/buckets", l->data);
     }
@@ -315,10 +301,16 @@ void layout_args(const struct layout *l, const struct layout_daemon *d, struct l
         return;
     }
     append_daemon_args(l, d, out);
-    if (layout_is_console(d))
+    if (layout_is(d, DAEMON_CONSOLE))
         append_console_args(l, out);
-    if (l->regions.count > 0)
-        append_region_args(l, d, out);
+    if (l->regions.count > 0 && (d->kind->needs & DAEMON_NEEDS_REGION)) {
+        append_arg(out, "--region");
+        append_arg(out, "%s", l->regions.names[l->region]);
+    }
+    if (layout_is(d, DAEMON_REPLICATOR)) {
+        append_peers(l, d, out);
+        append_replicator_args(l, out);
+    }
 }
 
 void layout_args_deinit(struct layout_args *args) {
@@ -364,8 +356,8 @@ uint16_t layout_region_port(const struct layout *l, size_t region) {
     return (uint16_t)(l->port + ((int)region - (int)l->region) * LAYOUT_REGION_PORTS + 2);
 }
 
-bool layout_is_console(const struct layout_daemon *d) {
-    return strcmp(d->kind, "console") == 0;
+bool layout_is(const struct layout_daemon *d, enum daemon_id id) {
+    return d->kind == &daemon_kinds[id];
 }
 
 uint16_t layout_console_port(const struct layout *l) {

@@ -25,6 +25,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "cluster/admin/directory.h"
+#include "daemon/kinds.h"
 
 #define LAYOUT_NO_ROOT_KEY  "none"
 #define LAYOUT_DAEMONS_FILE "console-a/daemons" /* tells the console which daemons there are */
@@ -46,9 +47,9 @@ struct layout_regions {
 };
 
 struct layout_daemon {
-    const char *kind; /* "storage" */
-    char zone;        /* 'a' */
-    char node[32];    /* "storage-a" */
+    const struct daemon_kind *kind;
+    char zone;     /* 'a' */
+    char node[32]; /* "storage-a" */
     uint16_t rpc_port;
     uint16_t admin_port;
     uint16_t http_port; /* routers only, else 0 */
@@ -114,7 +115,7 @@ uint16_t layout_relay_port(const struct layout *l, size_t to);
 void layout_region_directory(const struct layout *first, size_t region,
                              char ret_path[LAYOUT_PATH_BYTES_MAX]);
 
-bool layout_is_console(const struct layout_daemon *d);
+bool layout_is(const struct layout_daemon *d, enum daemon_id id);
 uint16_t layout_console_port(const struct layout *l);
 /* Use the directory "archive" in l->data. */
 void layout_set_default_archive(struct layout *l);

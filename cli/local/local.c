@@ -17,7 +17,7 @@ static struct local_options options;
 static void print_daemon_json(const struct layout *l, const struct layout_daemon *d, pid_t pid) {
     char program[64], zone[] = {d->zone, '\0'}, data[LAYOUT_PATH_BYTES_MAX + 64],
                       log[LAYOUT_PATH_BYTES_MAX + 64];
-    snprintf(program, sizeof program, "tercet-%s", d->kind);
+    snprintf(program, sizeof program, "tercet-%s", d->kind->name);
     snprintf(data, sizeof data, "%s/%s", l->data, d->node);
     snprintf(log, sizeof log, "%s/log/%s.log", l->data, d->node);
     emit_object(NULL);
@@ -40,7 +40,7 @@ static void print_daemon(const struct layout_daemon *d, pid_t pid) {
     char state[PROCESS_REASON_BYTES] = "not running";
     if (pid != 0)
         (void)process_ready(d->admin_port, state);
-    printf("%-12s %-12s %-4c %8d %6u %6u %6u  %s\n", d->kind, d->node, d->zone, (int)pid,
+    printf("%-12s %-12s %-4c %8d %6u %6u %6u  %s\n", d->kind->name, d->node, d->zone, (int)pid,
            d->http_port, d->rpc_port, d->admin_port, state);
 }
 

@@ -65,9 +65,6 @@ int local_start(const struct layout *l, const struct layout_daemon *daemons, siz
 /* Stop all daemons. Returns the exit status, which is 0 if none is left running. */
 int local_stop_all(const struct layout *l);
 int local_stop_clusters(const struct local_clusters *all);
-/* Return the daemon's stage in the shutdown order. Lower stages are stopped first. Stage 0 holds
- * the daemons that are not needed to serve requests. */
-int local_stop_stage(const struct layout_daemon *d);
 /* Stop the cluster and delete its files. Other files in the directory are kept. */
 bool local_delete_cluster(const struct layout *l);
 

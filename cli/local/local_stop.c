@@ -8,34 +8,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum {
-    STAGES = 4,
-};
-
-/* Stop clients before their servers. A router finishes its requests immediately while the
- * storage nodes are up, but retries for ten seconds once they are gone. */
-int local_stop_stage(const struct layout_daemon *d) {
-    static const char *const early[] = {"canary",  "autoadmin",  "scrubber", "backup",
-                                        "trigger", "replicator", "console"};
-    for (size_t i = 0; i < sizeof early / sizeof early[0]; i++)
-        if (strcmp(d->kind, early[i]) == 0)
-            return 0;
-    if (strcmp(d->kind, "router") == 0)
-        return 1;
-    return strcmp(d->kind, "streams") == 0 ? 2 : STAGES - 1;
-}
-
-static void signal_stage(const struct layout *l, int stage) {
+static void signal_stage(const struct layout *l, enum daemon_stop_stage stage) {
     for (size_t i = l->count; i-- > 0;)
-        if (local_stop_stage(&l->daemons[i]) == stage)
+        if (l->daemons[i].kind->stop_stage == stage)
             TC_IGNORE(process_signal(l, &l->daemons[i], SIGTERM)); /* not running is fine */
 }
 
 /* Return the number of daemons that are still running afterwards. */
-static int wait_for_stage(const struct layout *l, int stage) {
+static int wait_for_stage(const struct layout *l, enum daemon_stop_stage stage) {
     int left = 0;
     for (size_t i = 0; i < l->count; i++)
-        if (local_stop_stage(&l->daemons[i]) == stage &&
+        if (l->daemons[i].kind->stop_stage == stage &&
             process_wait_gone(l, &l->daemons[i], DRAIN_TIMEOUT_MS) != TC_OK) {
             fprintf(stderr, "tercet local: %s did not stop in time and is being killed\n",
                     l->daemons[i].node);
@@ -52,7 +35,7 @@ static int stop_together(const struct layout *clusters, size_t count) {
         TC_IGNORE(process_signal(&clusters[i], &layout_relay, SIGKILL)); /* only regions have one */
         left += process_wait_gone(&clusters[i], &layout_relay, DRAIN_TIMEOUT_MS) != TC_OK;
     }
-    for (int stage = 0; stage < STAGES; stage++) {
+    for (enum daemon_stop_stage stage = DAEMON_STOP_FIRST; stage <= DAEMON_STOP_LAST; stage++) {
         for (size_t i = 0; i < count; i++)
             signal_stage(&clusters[i], stage);
         for (size_t i = 0; i < count; i++)

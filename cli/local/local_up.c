@@ -23,7 +23,7 @@ enum {
 static bool ports_free(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];
-        bool replicator = strcmp(d->kind, "replicator") == 0;
+        bool replicator = layout_is(d, DAEMON_REPLICATOR);
         const uint16_t ports[] = {d->rpc_port, d->admin_port,
                                   replicator ? layout_region_port(l, l->region) : d->http_port};
         for (int k = 0; k < 3; k++)
@@ -39,7 +39,7 @@ static bool ports_free(const struct layout *l) {
 }
 
 bool local_is_left_out(const struct layout *l, const struct layout_daemon *d) {
-    return layout_is_console(d) && process_find(l, d) == 0 &&
+    return layout_is(d, DAEMON_CONSOLE) && process_find(l, d) == 0 &&
            process_port_taken(layout_console_port(l));
 }
 
@@ -53,7 +53,8 @@ static bool write_daemons_file(const struct layout *l, const struct layout_daemo
     }
     struct tc_buf text = {0};
     for (const struct layout_daemon *d = l->daemons; d < l->daemons + l->count; d++)
-        tc_buf_printf(&text, "%s %s %c 127.0.0.1:%u\n", d->kind, d->node, d->zone, d->rpc_port);
+        tc_buf_printf(&text, "%s %s %c 127.0.0.1:%u\n", d->kind->name, d->node, d->zone,
+                      d->rpc_port);
     tc_err err = files_replace(l->data, LAYOUT_DAEMONS_FILE, tc_buf_slice(&text), NULL);
     tc_buf_deinit(&text);
     return err == TC_OK;
@@ -69,11 +70,11 @@ static int start_one(const struct layout *l, const struct layout_daemon *d) {
                 layout_console_port(l));
         return 0;
     }
-    if (layout_is_console(d) && !write_daemons_file(l, d))
+    if (layout_is(d, DAEMON_CONSOLE) && !write_daemons_file(l, d))
         return 1;
     tc_err err = process_start(l, d);
     if (err != TC_OK)
-        fprintf(stderr, "tercet local: cannot start %s/tercet-%s: %s\n", l->bin, d->kind,
+        fprintf(stderr, "tercet local: cannot start %s/tercet-%s: %s\n", l->bin, d->kind->name,
                 tc_err_text(err));
     return err == TC_OK ? 0 : 1;
 }
@@ -130,7 +131,7 @@ int local_start(const struct layout *l, const struct layout_daemon *daemons, siz
 /* Return a necessary daemon that is not running, or NULL. */
 static const struct layout_daemon *find_exited(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++)
-        if (process_find(l, &l->daemons[i]) == 0 && !layout_is_console(&l->daemons[i]))
+        if (process_find(l, &l->daemons[i]) == 0 && !layout_is(&l->daemons[i], DAEMON_CONSOLE))
             return &l->daemons[i];
     return NULL;
 }
@@ -139,11 +140,11 @@ static const struct layout_daemon *find_exited(const struct layout *l) {
  * does not hold up the cluster, which serves everything else without it. The same holds for a
  * storage node, which a ready router does not need if it was just added. */
 static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
-    if (strcmp(d->kind, "storage") == 0)
+    if (layout_is(d, DAEMON_STORAGE))
         return !process_port_taken(d->admin_port) && process_find(l, d) != 0;
-    if (strcmp(d->kind, "streams") == 0)
+    if (layout_is(d, DAEMON_STREAMS))
         return !process_port_taken(d->rpc_port) && process_find(l, d) != 0;
-    return strcmp(d->kind, "router") == 0 && !process_http_ok(d->admin_port, "/readyz");
+    return layout_is(d, DAEMON_ROUTER) && !process_http_ok(d->admin_port, "/readyz");
 }
 
 /* Only a warning, because the cluster serves its clients without this daemon. */
@@ -182,7 +183,7 @@ static bool wait_ready(const struct layout *l) {
         if (now_ms > check_ms) {
             check_ms = now_ms + READY_CHECK_MS;
             fprintf(stderr, "tercet local: %s is %s (%llu s so far)\n", d->node,
-                    strcmp(d->kind, "router") == 0 ? "waiting for its storage nodes" : "starting",
+                    layout_is(d, DAEMON_ROUTER) ? "waiting for its storage nodes" : "starting",
                     (unsigned long long)(now_ms - began_ms) / 1000);
         }
         admin_sleep_ms(20);
@@ -237,7 +238,8 @@ static void print_greeting(const struct local_clusters *all, uint64_t took_ms) {
 static void stop_outdated(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
         const struct layout_daemon *d = &l->daemons[i];
-        if (local_stop_stage(d) != 0 || process_find(l, d) == 0 || process_is_current(l, d))
+        if (d->kind->stop_stage != DAEMON_STOP_FIRST || process_find(l, d) == 0 ||
+            process_is_current(l, d))
             continue;
         TC_IGNORE(process_signal(l, d, SIGTERM));
         if (process_wait_gone(l, d, DRAIN_TIMEOUT_MS) != TC_OK)

@@ -203,11 +203,9 @@ static void append_address(const char *name, const struct layout_daemon *d, char
     tc_buf_append(list, (const void *)&variable, sizeof variable);
 }
 
-/* The canaries and tercet-trigger are clients, so they need a key that the routers accept. */
 static void append_key(const struct layout_daemon *d, struct variables *v, struct tc_buf *list) {
-    bool is_client = strcmp(d->kind, "canary") == 0 || strcmp(d->kind, "trigger") == 0;
     struct local_key key;
-    if (!is_client || !local_keys_first(&key))
+    if (!(d->kind->needs & DAEMON_NEEDS_ACCESS_KEY) || !local_keys_first(&key))
         return;
     snprintf(v->key_id, sizeof v->key_id, "TERCET_ACCESS_KEY=%s", key.id);
     snprintf(v->secret, sizeof v->secret, "TERCET_SECRET_KEY=%s", key.secret);

@@ -31,8 +31,8 @@ enum {
     LOG_TAIL_BYTES = 4096,
 };
 
-static const char *const kinds[DRILL_DAEMONS] = {
-    [STORAGE] = "storage", "memds", "archiver", [SCRUBBER] = "scrubber"};
+static const enum daemon_id kinds[DRILL_DAEMONS] = {
+    [STORAGE] = DAEMON_STORAGE, DAEMON_MEMDS, DAEMON_ARCHIVER, [SCRUBBER] = DAEMON_SCRUBBER};
 
 /* ---- starting */
 
@@ -63,8 +63,8 @@ bool drill_cluster_prepare(struct drill_cluster *c, uint16_t port, struct restor
     }
     for (l->count = 0; l->count < DRILL_DAEMONS; l->count++) {
         struct layout_daemon *d = &l->daemons[l->count];
-        *d = (struct layout_daemon){.kind = kinds[l->count], .zone = 'a'};
-        snprintf(d->node, sizeof d->node, "%s-drill", kinds[l->count]);
+        *d = (struct layout_daemon){.kind = &daemon_kinds[kinds[l->count]], .zone = 'a'};
+        snprintf(d->node, sizeof d->node, "%s-drill", d->kind->name);
         if (!reserve_port(c, port, 2 * l->count, &d->rpc_port) ||
             !reserve_port(c, port, 2 * l->count + 1, &d->admin_port))
             return false;
@@ -133,7 +133,7 @@ bool drill_cluster_start(const struct drill_cluster *c, const char *root_key_url
         if (pid > 0)
             continue;
         become_daemon(l, &l->daemons[i], root_key_urls);
-        fprintf(stderr, "cannot start %s/tercet-%s: %s\n", l->bin, l->daemons[i].kind,
+        fprintf(stderr, "cannot start %s/tercet-%s: %s\n", l->bin, l->daemons[i].kind->name,
                 strerrordesc_np(errno));
         _exit(1);
     }

@@ -115,7 +115,7 @@ static int find_local(struct restore *r) {
         return usage_error(
             "no local cluster was found; give --archive, --directory, --zone and --address");
     const struct layout_daemon *d = layout_find(&r->layout, r->to.node);
-    if (d == NULL || strcmp(d->kind, "storage") != 0)
+    if (d == NULL || !layout_is(d, DAEMON_STORAGE))
         return usage_error("--into: the cluster has no storage node of that name");
     if (process_find(&r->layout, d) != 0)
         return usage_error("--into: that storage node is running; stop the cluster first with "

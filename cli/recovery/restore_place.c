@@ -77,7 +77,7 @@ static const char *make_absolute(const char *archive, char to[LAYOUT_PATH_BYTES_
 static bool choose_nodes(const struct layout *l, bool is_parallel, struct restore_place *ret) {
     struct restore_state first;
     for (size_t i = 0; i < l->count; i++)
-        if (strcmp(l->daemons[i].kind, "storage") == 0)
+        if (layout_is(&l->daemons[i], DAEMON_STORAGE))
             restore_place_add_local(ret, l, &l->daemons[i]);
     const bool was_parallel =
         restore_state_open(ret->nodes[0].directory, &first) && first.part_count > 1;

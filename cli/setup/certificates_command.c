@@ -93,9 +93,9 @@ static void print_commands(const struct selection *s, const struct step *step) {
         plan_print_install(&s->plan, i);
         printf("  ssh root@%s systemctl try-reload-or-restart tercet@router\n"
                "  ssh root@%s systemctl try-restart tercet@canary%s%s%s\n",
-               host, host, plan_runs(&s->plan, i, "trigger") ? " tercet@trigger" : "",
-               plan_runs(&s->plan, i, "replicator") ? " tercet@replicator" : "",
-               plan_runs(&s->plan, i, "console") ? " tercet@console" : "");
+               host, host, plan_runs(&s->plan, i, DAEMON_TRIGGER) ? " tercet@trigger" : "",
+               plan_runs(&s->plan, i, DAEMON_REPLICATOR) ? " tercet@replicator" : "",
+               plan_runs(&s->plan, i, DAEMON_CONSOLE) ? " tercet@console" : "");
     }
     if (s->plan.region[0] && (step->run == add_ca || step->run == remove_old_ca))
         printf(

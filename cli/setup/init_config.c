@@ -4,37 +4,25 @@
 #include "init_root_key.h"
 
 enum {
-    ADMIN_PORT_OFFSET = 100,
     LIST_ADDRESSES_MAX = 16,
 };
 
-/* Storage has the highest port, because each of its --store-threads takes one more. */
-static const struct daemon_port {
-    const char *daemon;
-    unsigned rpc;
-} ports[] = {
-    {"storage", 7110}, {"router", 7103},    {"canary", 7107},   {"memds", 7101},
-    {"gac", 7102},     {"autoadmin", 7106}, {"archiver", 7104}, {"scrubber", 7105},
-    {"backup", 7108},  {"streams", 7109},   {"trigger", 7100},  {"replicator", 7099},
-    {"console", 7098},
-};
+/* The order of the sections in the file. */
+static const enum daemon_id sections[] = {
+    DAEMON_STORAGE,   DAEMON_ROUTER,     DAEMON_CANARY,   DAEMON_MEMDS,  DAEMON_GAC,
+    DAEMON_AUTOADMIN, DAEMON_ARCHIVER,   DAEMON_SCRUBBER, DAEMON_BACKUP, DAEMON_STREAMS,
+    DAEMON_TRIGGER,   DAEMON_REPLICATOR, DAEMON_CONSOLE};
 
-static const struct daemon_port *const ports_end = ports + sizeof ports / sizeof ports[0];
-
-static unsigned rpc_port_of(const char *daemon) {
-    const struct daemon_port *row = ports;
-    while (strcmp(row->daemon, daemon) != 0)
-        row++;
-    return row->rpc;
-}
+_Static_assert(sizeof sections / sizeof sections[0] == DAEMON_KIND_COUNT,
+               "every kind of daemon needs a section");
 
 void init_config_address(const char *host, unsigned long port, struct tc_buf *ret_text) {
     tc_buf_printf(ret_text, strchr(host, ':') ? "[%s]:%lu" : "%s:%lu", host, port);
 }
 
 /* "option = HOST:PORT,..." of the machines that run the daemon `of`, from machine `first` on. */
-static void append_list_from(const struct plan *p, size_t first, const char *option, const char *of,
-                             unsigned port, struct tc_buf *text) {
+static void append_list_from(const struct plan *p, size_t first, const char *option,
+                             enum daemon_id of, unsigned port, struct tc_buf *text) {
     tc_buf_printf(text, "%s = ", option);
     for (size_t i = first, count = 0; i < p->count && count < LIST_ADDRESSES_MAX; i++) {
         if (!plan_runs(p, i, of))
@@ -45,9 +33,9 @@ static void append_list_from(const struct plan *p, size_t first, const char *opt
     tc_buf_append_str(text, "\n");
 }
 
-static void append_list(const struct plan *p, const char *option, const char *of, unsigned port,
+static void append_list(const struct plan *p, const char *option, enum daemon_id of,
                         struct tc_buf *text) {
-    append_list_from(p, 0, option, of, port, text);
+    append_list_from(p, 0, option, of, daemon_kinds[of].rpc_port, text);
 }
 
 static void append_url(const struct plan *p, const char *option, const char *url,
@@ -65,9 +53,9 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
                   "# %s in zone %s. `tercet init` and `tercet install` keep your edits.\n"
                   "# To start the daemons, as root on that machine:\n" CONFIG_SERVICES_COMMENT,
                   m->host, m->zone);
-    for (const struct daemon_port *row = ports; row < ports_end; row++)
-        if (plan_runs(p, at, row->daemon))
-            tc_buf_printf(text, " tercet@%s", row->daemon);
+    for (size_t i = 0; i < DAEMON_KIND_COUNT; i++)
+        if (plan_runs(p, at, sections[i]))
+            tc_buf_printf(text, " tercet@%s", daemon_kinds[sections[i]].name);
     tc_buf_printf(text,
                   "\n# Lines above the first section are for all daemons.\n\n"
                   "cluster = %s\nzone = %s\n"
@@ -76,17 +64,18 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
                   p->cluster, m->zone);
     if (p->region[0])
         tc_buf_printf(text, "region = %s\n", p->region);
-    append_list(p, "memds", "memds", rpc_port_of("memds"), text);
-    append_list(p, "peers", "memds", rpc_port_of("memds"), text);
-    append_list(p, "gac", "gac", rpc_port_of("gac"), text);
+    append_list(p, "memds", DAEMON_MEMDS, text);
+    append_list(p, "peers", DAEMON_MEMDS, text);
+    append_list(p, "gac", DAEMON_GAC, text);
     /* One storage node per zone is enough, because each one knows the others. */
-    append_list(p, "storage", "memds", rpc_port_of("storage"), text);
+    append_list_from(p, 0, "storage", DAEMON_MEMDS, daemon_kinds[DAEMON_STORAGE].rpc_port, text);
     /* A canary probes the routers of its own block of machines, so every router is probed. */
-    append_list_from(p, at - at % LIST_ADDRESSES_MAX, "routers", "router", INIT_PORT_HTTP, text);
-    append_list(p, "scrubber", "scrubber", rpc_port_of("scrubber"), text);
-    append_list(p, "archiver", "archiver", rpc_port_of("archiver"), text);
+    append_list_from(p, at - at % LIST_ADDRESSES_MAX, "routers", DAEMON_ROUTER, INIT_PORT_HTTP,
+                     text);
+    append_list(p, "scrubber", DAEMON_SCRUBBER, text);
+    append_list(p, "archiver", DAEMON_ARCHIVER, text);
     if (p->has_streams)
-        append_list(p, "streams", "streams", rpc_port_of("streams"), text);
+        append_list(p, "streams", DAEMON_STREAMS, text);
     init_root_key_append_setting(p, text);
     append_url(p, "archive", p->archive, text);
     if (p->buckets[0]) {
@@ -107,14 +96,15 @@ static const char *listen_host(const struct plan_machine *m) {
     return is_address ? m->host : "0.0.0.0";
 }
 
-static void append_section_head(const struct plan_machine *m, const struct daemon_port *row,
+static void append_section_head(const struct plan_machine *m, const struct daemon_kind *kind,
                                 struct tc_buf *text) {
-    tc_buf_printf(text, "\n[%s]\nnode = %s-%s", row->daemon, row->daemon, m->zone);
+    tc_buf_printf(text, "\n[%s]\nnode = %s-%s", kind->name, kind->name, m->zone);
     if (m->number > 1)
         tc_buf_printf(text, "%u", m->number);
     tc_buf_append_str(text, "\nrpc-listen = ");
-    init_config_address(listen_host(m), row->rpc, text);
-    tc_buf_printf(text, "\nadmin-listen = 127.0.0.1:%u\n", row->rpc + ADMIN_PORT_OFFSET);
+    init_config_address(listen_host(m), kind->rpc_port, text);
+    tc_buf_printf(text, "\nadmin-listen = 127.0.0.1:%d\n",
+                  kind->rpc_port + DAEMON_ADMIN_PORT_OFFSET);
 }
 
 static void append_router(const struct plan *p, struct tc_buf *text) {
@@ -125,9 +115,7 @@ static void append_router(const struct plan *p, struct tc_buf *text) {
                   "credentials-file = /etc/tercet/credentials\n",
                   INIT_PORT_HTTP, holder, holder);
     if (plan_has_roles(p))
-        tc_buf_printf(text,
-                      "canary-credentials = " PLAN_CANARY_ACCESS_KEY ":%s\n"
-                      "tls-cert = /etc/tercet/router.crt\ntls-key = /etc/tercet/router.key\n",
+        tc_buf_printf(text, "canary-credentials = " PLAN_CANARY_ACCESS_KEY ":%s\n",
                       p->canary_secret_key);
 }
 
@@ -137,13 +125,10 @@ static void append_canary(const struct plan *p, struct tc_buf *text) {
                   "https = true\nhttps-ca = /etc/tercet/ca.crt\naccess-key = %s\nsecret-key = %s\n",
                   has_roles ? PLAN_CANARY_ACCESS_KEY : p->access_key,
                   has_roles ? p->canary_secret_key : p->secret_key);
-    if (has_roles)
-        tc_buf_append_str(
-            text, "tls-cert = /etc/tercet/monitor.crt\ntls-key = /etc/tercet/monitor.key\n");
 }
 
 static void append_replicator(const struct plan_machine *m, struct tc_buf *text) {
-    append_address("rpc-advertise", m->host, rpc_port_of("replicator"), text);
+    append_address("rpc-advertise", m->host, daemon_kinds[DAEMON_REPLICATOR].rpc_port, text);
     append_address("region-listen", listen_host(m), INIT_PORT_REGION, text);
     append_address("region-advertise", m->host, INIT_PORT_REGION, text);
     tc_buf_printf(text,
@@ -153,33 +138,35 @@ static void append_replicator(const struct plan_machine *m, struct tc_buf *text)
                   INIT_PORT_HTTP);
 }
 
-static void append_section(const struct plan *p, size_t at, const struct daemon_port *row,
+static void append_section(const struct plan *p, size_t at, enum daemon_id id,
                            struct tc_buf *text) {
-    const char *daemon = row->daemon;
-    append_section_head(&p->machines[at], row, text);
-    if (strcmp(daemon, "storage") == 0 || strcmp(daemon, "scrubber") == 0 ||
-        strcmp(daemon, "backup") == 0)
-        tc_buf_printf(text, "data = /var/lib/tercet/%s\n", daemon);
-    if (strcmp(daemon, "storage") == 0) {
-        append_address("rpc-advertise", p->machines[at].host, row->rpc, text);
-    } else if (strcmp(daemon, "replicator") == 0) {
+    const struct daemon_kind *kind = &daemon_kinds[id];
+    append_section_head(&p->machines[at], kind, text);
+    if (kind->needs & DAEMON_NEEDS_DISK)
+        tc_buf_printf(text, "data = /var/lib/tercet/%s\n", kind->name);
+    if (id == DAEMON_STORAGE) {
+        append_address("rpc-advertise", p->machines[at].host, kind->rpc_port, text);
+    } else if (id == DAEMON_REPLICATOR) {
         append_replicator(&p->machines[at], text);
-    } else if (strcmp(daemon, "router") == 0) {
+    } else if (id == DAEMON_ROUTER) {
         append_router(p, text);
-    } else if (strcmp(daemon, "canary") == 0) {
+    } else if (id == DAEMON_CANARY) {
         append_canary(p, text);
-    } else if (strcmp(daemon, "console") == 0) {
+    } else if (id == DAEMON_CONSOLE) {
         tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
                                 "daemons-file = /etc/tercet/daemons\n");
-    } else if (strcmp(daemon, "trigger") == 0) {
+    } else if (id == DAEMON_TRIGGER) {
         tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
                                 "credentials-file = /etc/tercet/credentials\n");
     }
+    if (kind->certificate_role && plan_has_roles(p))
+        tc_buf_printf(text, "tls-cert = /etc/tercet/%s.crt\ntls-key = /etc/tercet/%s.key\n",
+                      kind->certificate_role, kind->certificate_role);
 }
 
 void init_config_text(const struct plan *p, size_t at, struct tc_buf *ret_text) {
     append_head(p, at, ret_text);
-    for (const struct daemon_port *row = ports; row < ports_end; row++)
-        if (plan_runs(p, at, row->daemon))
-            append_section(p, at, row, ret_text);
+    for (size_t i = 0; i < DAEMON_KIND_COUNT; i++)
+        if (plan_runs(p, at, sections[i]))
+            append_section(p, at, sections[i], ret_text);
 }

@@ -142,8 +142,8 @@ static void print_restarts(const struct plan *p, const struct init_machine *mach
             printf("\n");
         } else {
             printf("  ssh root@%s systemctl try-restart tercet@canary%s%s\n", host,
-                   plan_runs(p, i, "trigger") ? " tercet@trigger" : "",
-                   plan_runs(p, i, "console") ? " tercet@console" : "");
+                   plan_runs(p, i, DAEMON_TRIGGER) ? " tercet@trigger" : "",
+                   plan_runs(p, i, DAEMON_CONSOLE) ? " tercet@console" : "");
         }
     }
     fputs(title[0] ? "" : "\n", stdout);

@@ -145,7 +145,7 @@ bool plan_has_roles(const struct plan *p) {
 const char *plan_certificate_name(const struct plan *p, size_t at,
                                   enum certificates_holder holder) {
     if (holder == CERTIFICATES_REGION)
-        return plan_runs(p, at, "replicator") ? p->region : NULL;
+        return plan_runs(p, at, DAEMON_REPLICATOR) ? p->region : NULL;
     return holder == CERTIFICATES_NODE || plan_has_roles(p) ? p->machines[at].host : NULL;
 }
 
@@ -154,29 +154,28 @@ bool plan_is_s3(const char *url) {
 }
 
 /* In how many zones the daemon runs. A directory is assumed to be local to the first machine. */
-static size_t zones_of(const struct plan *p, const char *daemon) {
+static size_t zones_of(const struct plan *p, enum daemon_id id) {
     bool shares_archive = plan_is_s3(p->archive) && p->buckets[0];
     size_t archive_zones = shares_archive ? ARCHIVE_COPIES : 1;
-    if (strcmp(daemon, "archiver") == 0 || strcmp(daemon, "scrubber") == 0)
+    if (id == DAEMON_ARCHIVER || id == DAEMON_SCRUBBER)
         return archive_zones;
-    if (strcmp(daemon, "streams") == 0)
+    if (id == DAEMON_STREAMS)
         return p->has_streams ? archive_zones : 0;
-    if (strcmp(daemon, "trigger") == 0)
+    if (id == DAEMON_TRIGGER)
         return p->has_streams ? TRIGGER_COPIES : 0;
-    if (strcmp(daemon, "console") == 0)
+    if (id == DAEMON_CONSOLE)
         return p->has_console ? CONSOLE_COPIES : 0;
-    if (strcmp(daemon, "replicator") == 0)
+    if (id == DAEMON_REPLICATOR)
         return p->region[0] ? REPLICATOR_COPIES : 0;
-    if (strcmp(daemon, "backup") != 0)
+    if (id != DAEMON_BACKUP)
         return PLAN_ZONES_MIN;
     return shares_archive && plan_is_s3(p->buckets) ? ARCHIVE_COPIES : p->buckets[0] != '\0';
 }
 
-bool plan_runs(const struct plan *p, size_t at, const char *daemon) {
-    if (strcmp(daemon, "storage") == 0 || strcmp(daemon, "router") == 0 ||
-        strcmp(daemon, "canary") == 0)
+bool plan_runs(const struct plan *p, size_t at, enum daemon_id id) {
+    if (id == DAEMON_STORAGE || id == DAEMON_ROUTER || id == DAEMON_CANARY)
         return true;
-    return is_first_of_zone(p, at) && zones_before(p, at) < zones_of(p, daemon);
+    return is_first_of_zone(p, at) && zones_before(p, at) < zones_of(p, id);
 }
 
 /* ---- cluster.conf */

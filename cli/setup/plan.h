@@ -10,6 +10,7 @@
 
 #include "base/buf.h"
 #include "certificates.h"
+#include "daemon/kinds.h"
 
 enum {
     PLAN_MACHINES_MAX = 1024, /* each may run several stores */
@@ -78,8 +79,8 @@ bool plan_has_roles(const struct plan *p);
 const char *plan_certificate_name(const struct plan *p, size_t at, enum certificates_holder holder);
 
 bool plan_is_s3(const char *url);
-/* Return true if the machine at index `at` runs `daemon`, which is a name such as "archiver". */
-bool plan_runs(const struct plan *p, size_t at, const char *daemon);
+/* Return true if the machine at index `at` runs a daemon of this kind. */
+bool plan_runs(const struct plan *p, size_t at, enum daemon_id id);
 
 /* Print the command that copies the machine's directory to that machine. */
 void plan_print_install(const struct plan *p, size_t at);

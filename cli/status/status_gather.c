@@ -14,7 +14,7 @@ static void add_local(struct status *s, const char *directory) {
             continue;
         char address[32], zone[] = {l.daemons[i].zone, '\0'};
         snprintf(address, sizeof address, "127.0.0.1:%u", l.daemons[i].rpc_port);
-        status_expect(s, l.daemons[i].kind, l.daemons[i].node, zone, address);
+        status_expect(s, l.daemons[i].kind->name, l.daemons[i].node, zone, address);
     }
 }
 

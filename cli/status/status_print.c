@@ -2,6 +2,7 @@
 
 #include "cli/region/region_health_print.h"
 #include "cluster/emit/emit.h"
+#include "daemon/kinds.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -64,15 +65,14 @@ static void print_daemons(const struct status *s) {
         separator = ", ";
     }
     printf(" storage nodes are ready");
-    for (size_t i = 0, shown = 0; s->is_complete && status_roles[i]; i++) {
-        struct status_count count = status_count(s, status_roles[i], NULL);
-        if (count.expected == 0 &&
-            (strcmp(status_roles[i], "replicator") == 0 || strcmp(status_roles[i], "console") == 0))
+    for (size_t i = 0, shown = 0; s->is_complete && i < DAEMON_KIND_COUNT; i++) {
+        struct status_count count = status_count(s, daemon_kinds[i].name, NULL);
+        if (count.expected == 0 && (i == DAEMON_REPLICATOR || i == DAEMON_CONSOLE))
             continue; /* many clusters have neither */
         if (shown % ROLES_PER_LINE == 0)
             print_label(shown == 0 ? "ready daemons" : "");
-        printf("%s%s %zu/%zu", shown++ % ROLES_PER_LINE ? ", " : "", status_roles[i], count.ready,
-               count.expected);
+        printf("%s%s %zu/%zu", shown++ % ROLES_PER_LINE ? ", " : "", daemon_kinds[i].name,
+               count.ready, count.expected);
     }
 }
 

@@ -22,12 +22,6 @@ enum {
     MISSING_MAX = 10, /* a daemon started by a script has another name at first */
 };
 
-/* Servers are upgraded before their clients. The canaries come last, because they watch the
- * upgrade. */
-static const char *const order[] = {"memds",   "gac",     "storage",   "archiver",   "scrubber",
-                                    "backup",  "streams", "autoadmin", "replicator", "router",
-                                    "trigger", "console", "canary"};
-
 static const struct layout_daemon *daemon_of(const struct target *t, size_t part) {
     return &t->layout->daemons[t->parts[part]];
 }
@@ -38,7 +32,7 @@ static const char *part_name(void *user, size_t part) {
 
 static bool has_program(const char *bin, const struct layout_daemon *d) {
     char path[LAYOUT_PATH_BYTES_MAX + 32];
-    snprintf(path, sizeof path, "%s/tercet-%s", bin, d->kind);
+    snprintf(path, sizeof path, "%s/tercet-%s", bin, d->kind->name);
     return bin[0] != '\0' && access(path, X_OK) == 0;
 }
 
@@ -143,11 +137,11 @@ int upgrade_local(const struct layout *l, const struct upgrade_local_options *o)
     t->layout = l;
     for (size_t i = 0; i < l->count; i++)
         t->absent[i] = predates(l, &l->daemons[i]) || local_is_left_out(l, &l->daemons[i]);
-    for (size_t k = 0; k < sizeof order / sizeof order[0]; k++)
+    for (unsigned rank = 0; rank < DAEMON_KIND_COUNT; rank++)
         for (size_t i = 0; i < l->count && fine; i++) {
             const struct layout_daemon *d = &l->daemons[i];
-            if (strcmp(d->kind, order[k]) != 0 ||
-                !(upgrade_is_selected(o->only, d->node) || upgrade_is_selected(o->only, d->kind)))
+            if (d->kind->upgrade_rank != rank || !(upgrade_is_selected(o->only, d->node) ||
+                                                   upgrade_is_selected(o->only, d->kind->name)))
                 continue;
             t->parts[target.count] = i;
             fine = find_old_program(t, target.count++, o->back);

@@ -6,14 +6,12 @@ find_package(Threads REQUIRED)
 # of the others' options.
 file(GLOB tables CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/services/*/options.h)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tables})
-set(daemon_names "")
 set(option_names "")
 foreach(table ${tables} ${CMAKE_CURRENT_SOURCE_DIR}/daemon.h
         ${CMAKE_CURRENT_SOURCE_DIR}/root_key/root_key.h ${PROJECT_SOURCE_DIR}/cli/options.h)
     set(owner "")
     if(table MATCHES "/services/([a-z]+)/options.h$")
         set(owner ${CMAKE_MATCH_1})
-        string(APPEND daemon_names "\"${owner}\", ")
     elseif(table MATCHES "/cli/options.h$")
         set(owner tercet)
     endif()
@@ -24,8 +22,7 @@ foreach(table ${tables} ${CMAKE_CURRENT_SOURCE_DIR}/daemon.h
         string(APPEND option_names "{\"${owner}\", \"${name}\"}, ")
     endforeach()
 endforeach()
-file(CONFIGURE OUTPUT option_names.h CONTENT
-    "#define TERCET_DAEMON_NAMES @daemon_names@\n#define TERCET_OPTION_NAMES @option_names@\n" @ONLY)
+file(CONFIGURE OUTPUT option_names.h CONTENT "#define TERCET_OPTION_NAMES @option_names@\n" @ONLY)
 
 # The commit comes from cmake/commit.txt if `git archive` filled it in, and otherwise from this clone.
 file(STRINGS ${PROJECT_SOURCE_DIR}/cmake/commit.txt commit)

@@ -2,14 +2,11 @@
 
 #include "base/assert.h"
 #include "cluster/status/samples.h"
+#include "daemon/kinds.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-const char *const status_roles[] = {"storage",  "router",     "memds",     "gac",    "archiver",
-                                    "scrubber", "backup",     "autoadmin", "canary", "streams",
-                                    "trigger",  "replicator", "console",   NULL};
 
 void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
                 const char *format, ...) {
@@ -104,13 +101,6 @@ static void check_responds(struct status *s, const struct status_daemon *d) {
                    d->err == TC_EUNAVAILABLE ? "no connection" : tc_err_text(d->err));
 }
 
-/* A cluster can do without these, and the scrubber may run the jobs. */
-static bool is_optional(const char *role) {
-    return strcmp(role, "gac") == 0 || strcmp(role, "canary") == 0 || strcmp(role, "backup") == 0 ||
-           strcmp(role, "streams") == 0 || strcmp(role, "trigger") == 0 ||
-           strcmp(role, "replicator") == 0 || strcmp(role, "console") == 0;
-}
-
 static void check_roles(struct status *s) {
     static const struct status_advice
         gone = {"TercetKindGone", "Start a daemon of this role.", "docs/runbooks/daemon-down.md"},
@@ -125,10 +115,10 @@ static void check_roles(struct status *s) {
                    "only storage nodes were checked: there is no list of daemons");
         return;
     }
-    for (const char *const *role = status_roles; *role; role++) {
-        struct status_count count = status_count(s, *role, NULL);
-        if (count.responding == 0 && (count.expected > 0 || !is_optional(*role)))
-            status_add(s, true, &gone, "no %s is running", *role);
+    for (enum daemon_id id = 0; id < DAEMON_KIND_COUNT; id++) {
+        struct status_count count = status_count(s, daemon_kinds[id].name, NULL);
+        if (count.responding == 0 && (count.expected > 0 || !daemon_kinds[id].is_optional))
+            status_add(s, true, &gone, "no %s is running", daemon_kinds[id].name);
     }
 }
 
@@ -206,9 +196,10 @@ static void warn_of_single_instances(struct status *s) {
         "Add a second instance. `tercet init` does so if the archive and the buckets are on S3; in "
         "Compose, use --scale.",
         "docs/operating/deployment.md"};
-    for (const char *const *role = status_roles; *role && s->is_complete && !s->is_local; role++)
-        if (status_count(s, *role, NULL).expected == 1 && strcmp(*role, "console") != 0)
-            status_add(s, false, &single, "there is only one %s, so it cannot fail over", *role);
+    for (enum daemon_id id = 0; id < DAEMON_KIND_COUNT && s->is_complete && !s->is_local; id++)
+        if (status_count(s, daemon_kinds[id].name, NULL).expected == 1 && id != DAEMON_CONSOLE)
+            status_add(s, false, &single, "there is only one %s, so it cannot fail over",
+                       daemon_kinds[id].name);
 }
 
 static void warn_of_mixed_versions(struct status *s) {

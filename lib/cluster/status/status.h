@@ -57,9 +57,6 @@ struct status {
     size_t finding_count;
 };
 
-/* All roles, in the order in which they are shown; NULL ends the list. */
-extern const char *const status_roles[];
-
 struct rpc;
 
 void status_expect(struct status *s, const char *role, const char *node, const char *zone,

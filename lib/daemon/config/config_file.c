@@ -2,6 +2,7 @@
  * apply only to tercet-storage. */
 #include "daemon/config/config_line.h"
 #include "daemon/config/options_private.h"
+#include "daemon/kinds.h"
 
 #include "option_names.h"
 
@@ -10,8 +11,6 @@
 enum {
     FILE_BYTES_MAX = 1 << 20,
 };
-
-static const char *const daemon_names[] = {TERCET_DAEMON_NAMES NULL};
 
 static const struct {
     const char *owner; /* a daemon, "tercet" for the command, or "" for every daemon */
@@ -23,13 +22,6 @@ struct position {
     unsigned line_number;
     const char *section; /* NULL above the first section */
 };
-
-static bool is_daemon(const char *name) {
-    for (const char *const *known = daemon_names; *known; known++)
-        if (strcmp(*known, name) == 0)
-            return true;
-    return false;
-}
 
 /* Return true if the daemon has this option. A NULL daemon matches any program. */
 static bool has_option(const char *daemon, const char *name) {
@@ -47,15 +39,16 @@ static void warn_misplaced(struct daemon_options *o, const struct position *at, 
         &o->warnings,
         "%s:%u: '%s' has no effect in [%s], because tercet-%s has no such option; move it",
         at->path, at->line_number, name, at->section, at->section);
-    for (const char *const *daemon = daemon_names; *daemon; daemon++)
-        if (has_option(*daemon, name))
-            tc_buf_printf(&o->warnings, " below [%s] or", *daemon);
+    for (size_t i = 0; i < sizeof all_options / sizeof all_options[0]; i++)
+        if (daemon__same_name(all_options[i].name, name, strlen(name)) &&
+            daemon_kind_find(all_options[i].owner) != NULL)
+            tc_buf_printf(&o->warnings, " below [%s] or", all_options[i].owner);
     tc_buf_append_str(&o->warnings, " above the first section\n");
 }
 
 static tc_err begin_section(struct daemon_options *o, struct daemon_config_line line,
                             struct position *at) {
-    if (line.kind != DAEMON_CONFIG_SECTION || !is_daemon(line.name)) {
+    if (line.kind != DAEMON_CONFIG_SECTION || daemon_kind_find(line.name) == NULL) {
         tc_buf_printf(&o->problem,
                       "%s:%u: '%s' is not a valid section; use a daemon's name, such as [storage] "
                       "or [router]",
@@ -70,8 +63,8 @@ static tc_err begin_section(struct daemon_options *o, struct daemon_config_line 
 static bool section_applies(const struct daemon_options *o, const char *section, const char *name) {
     if (section == NULL || o->daemon != NULL)
         return section == NULL || strcmp(section, o->daemon) == 0;
-    return strncmp(name, "tls", 3) != 0 ||
-           (strcmp(section, "router") != 0 && strcmp(section, "canary") != 0);
+    const struct daemon_kind *kind = daemon_kind_find(section);
+    return strncmp(name, "tls", 3) != 0 || kind == NULL || kind->certificate_role == NULL;
 }
 
 static tc_err apply_option(struct daemon_options *o, struct daemon_config_line line,

@@ -37,7 +37,7 @@ static void ports_are_unique_and_in_range(void **state) {
                 assert_false(seen[at]);
                 seen[at] = true;
             }
-            assert_int_equal(d->http_port != 0, strcmp(d->kind, "router") == 0);
+            assert_int_equal(d->http_port != 0, layout_is(d, DAEMON_ROUTER));
             assert_ptr_equal(layout_find(&l, d->node), d);
         }
         assert_null(layout_find(&l, "storage-z"));
@@ -73,7 +73,7 @@ static void several_stores_have_a_port_each(void **state) {
     l.store_threads = LAYOUT_STORE_THREADS_MAX;
     assert_int_equal(layout_init(&l), TC_OK);
     for (size_t i = 0; i < l.count; i++)
-        for (int k = 0; strcmp(l.daemons[i].kind, "storage") == 0 && k < l.store_threads; k++) {
+        for (int k = 0; layout_is(&l.daemons[i], DAEMON_STORAGE) && k < l.store_threads; k++) {
             int at = l.daemons[i].rpc_port + k - l.port - 300;
             assert_true(at >= 0 && at < 100);
             assert_false(seen[at]);
@@ -106,7 +106,7 @@ static const char *option_value(const struct layout_args *a, const char *name) {
 static void list_of(const struct layout *l, const char *kind, bool http, char *out, size_t size) {
     size_t used = 0;
     for (size_t i = 0; i < l->count; i++)
-        if (strcmp(l->daemons[i].kind, kind) == 0)
+        if (strcmp(l->daemons[i].kind->name, kind) == 0)
             used += (size_t)snprintf(out + used, size - used, "%s127.0.0.1:%u", used ? "," : "",
                                      http ? l->daemons[i].http_port : l->daemons[i].rpc_port);
 }

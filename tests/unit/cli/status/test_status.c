@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "cluster/status/summary.h"
+#include "daemon/kinds.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -130,14 +131,15 @@ static void check(const char *role, const char *metrics, const char *earlier) {
     status_deinit(&status);
     status.is_complete = status.is_local = true;
     status.now_s = 1000;
-    for (const char *const *each = status_roles; *each; each++) {
+    for (enum daemon_id id = 0; id < DAEMON_KIND_COUNT; id++) {
+        const char *name = daemon_kinds[id].name;
         struct status_daemon *d = status_add_daemon(&status);
-        const char *own = strcmp(*each, "scrubber") == 0 ? "tercet_scrubber_jobs_enabled 0" : "";
-        own = strcmp(*each, role) == 0 ? metrics : own;
+        const char *own = strcmp(name, "scrubber") == 0 ? "tercet_scrubber_jobs_enabled 0" : "";
+        own = strcmp(name, role) == 0 ? metrics : own;
         *d = (struct status_daemon){.err = strcmp(own, DOWN) == 0 ? TC_EUNAVAILABLE : TC_OK};
-        snprintf(d->role, sizeof d->role, "%s", *each);
-        snprintf(d->node, sizeof d->node, "%s-a", *each);
-        d->report = d->err == TC_OK ? report(own, strcmp(*each, role) == 0 ? earlier : "") : NULL;
+        snprintf(d->role, sizeof d->role, "%s", name);
+        snprintf(d->node, sizeof d->node, "%s-a", name);
+        d->report = d->err == TC_OK ? report(own, strcmp(name, role) == 0 ? earlier : "") : NULL;
     }
     status_check(&status);
 }
