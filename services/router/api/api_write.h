@@ -180,9 +180,8 @@ void api_write_tags_begin(struct tc_buf *out);
 void api_write_tag(struct tc_buf *out, struct tc_slice key, struct tc_slice value);
 void api_write_tags_end(struct tc_buf *out);
 
-/* UpdateTimeToLive echoes the request. DescribeTimeToLive omits an empty attribute name. */
+/* UpdateTimeToLive echoes the request. */
 void api_write_ttl(struct tc_buf *out, bool enabled, struct tc_slice attribute);
-void api_write_ttl_description(struct tc_buf *out, bool enabled, struct tc_slice attribute);
 
 /* Contributor Insights of a table or of a global index. */
 enum {
@@ -206,10 +205,6 @@ void api_write_insights_begin(struct tc_buf *out);
 /* next_token.data is NULL on the final page. */
 void api_write_insights_end(struct tc_buf *out, struct tc_slice next_token);
 
-struct api_limits {
-    uint64_t account_read_units, account_write_units, table_read_units, table_write_units;
-};
-void api_write_limits(struct tc_buf *out, const struct api_limits *limits);
 void api_write_endpoints(struct tc_buf *out, struct tc_slice address, uint64_t cache_minutes);
 
 /* Write the Item member that ReturnValuesOnConditionCheckFailure=ALL_OLD adds to an error. The text

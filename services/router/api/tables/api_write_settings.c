@@ -28,13 +28,3 @@ void api_write_ttl(struct tc_buf *out, bool enabled, struct tc_slice attribute) 
     api__member_string(out, "AttributeName", attribute);
     tc_buf_append_str(out, "}}");
 }
-
-void api_write_ttl_description(struct tc_buf *out, bool enabled, struct tc_slice attribute) {
-    tc_buf_append_u8(out, '{');
-    api__member(out, "TimeToLiveDescription");
-    tc_buf_append_u8(out, '{');
-    api__member_string(out, "TimeToLiveStatus", tc_slice_str(enabled ? "ENABLED" : "DISABLED"));
-    if (attribute.len)
-        api__member_string(out, "AttributeName", attribute);
-    tc_buf_append_str(out, "}}");
-}

@@ -221,15 +221,6 @@ void api_write_list_tables_end(struct tc_buf *out, struct tc_slice last) {
     tc_buf_append_u8(out, '}');
 }
 
-void api_write_limits(struct tc_buf *out, const struct api_limits *limits) {
-    tc_buf_append_u8(out, '{');
-    api__member_u64(out, "AccountMaxReadCapacityUnits", limits->account_read_units);
-    api__member_u64(out, "AccountMaxWriteCapacityUnits", limits->account_write_units);
-    api__member_u64(out, "TableMaxReadCapacityUnits", limits->table_read_units);
-    api__member_u64(out, "TableMaxWriteCapacityUnits", limits->table_write_units);
-    tc_buf_append_u8(out, '}');
-}
-
 void api_write_endpoints(struct tc_buf *out, struct tc_slice address, uint64_t cache_minutes) {
     tc_buf_append_u8(out, '{');
     api__member(out, "Endpoints");

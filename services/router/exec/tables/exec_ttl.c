@@ -1,5 +1,6 @@
 /* UpdateTimeToLive and DescribeTimeToLive. The router changes only the table record. Groups receive
  * the setting with their schema (docs/internals/protocols/index.md) and delete expired items. */
+#include "core/json/json.h"
 #include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
@@ -31,6 +32,16 @@ void exec__update_ttl(struct exec_op *op) {
                                                  .respond = respond_to_update});
 }
 
+static void write_description(struct tc_buf *out, const Tercet__Pb__TableDescriptor *d) {
+    tc_buf_printf(out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"%s\"",
+                  d->ttl_enabled ? "ENABLED" : "DISABLED");
+    if (d->ttl_attribute.len > 0) {
+        tc_buf_append_str(out, ",\"AttributeName\":");
+        json_put_string(out, proto_slice(d->ttl_attribute));
+    }
+    tc_buf_append_str(out, "}}");
+}
+
 /* Like DynamoDB, report the new setting immediately, although groups may not have it yet. */
 static void respond_with_ttl(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                              const Tercet__Pb__TableCount *count) {
@@ -45,7 +56,7 @@ static void respond_with_ttl(struct exec_op *op, const Tercet__Pb__TableDescript
                    state, state);
         return;
     }
-    api_write_ttl_description(op->req->out, d->ttl_enabled, proto_slice(d->ttl_attribute));
+    write_description(op->req->out, d);
     exec__complete(op);
 }
 

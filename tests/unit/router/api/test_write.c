@@ -219,11 +219,6 @@ static void settings_are_written(void **state) {
                 "{\"Tags\":[{\"Key\":\"a\",\"Value\":\"\"},{\"Key\":\"b\",\"Value\":\"x y\"}]}");
     api_write_ttl(&out, false, TC_SLICE_LIT("t"));
     expect_json(&out, "{\"TimeToLiveSpecification\":{\"Enabled\":false,\"AttributeName\":\"t\"}}");
-    api_write_ttl_description(&out, false, TC_SLICE_EMPTY);
-    expect_json(&out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"DISABLED\"}}");
-    api_write_ttl_description(&out, true, TC_SLICE_LIT("t"));
-    expect_json(&out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"ENABLED\","
-                      "\"AttributeName\":\"t\"}}");
     tc_buf_deinit(&out);
 }
 
