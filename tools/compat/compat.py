@@ -160,7 +160,7 @@ class Check:
     def run(self):
         for op in self.model.ops:
             if op not in self.ops:
-                self.findings.append(f"{op}: the model has this operation; add a row to api_op.c")
+                self.findings.append(f"{op}: the model has this operation; add a row to lib/schema/operations.inc")
             elif not self.ops[op]["built"] and not self.ops[op]["answer"]:
                 self.findings.append(f"{op}: is not built and has no row in api_unbuilt.c")
             else:
@@ -217,8 +217,8 @@ def between(text, begin, fresh):
 
 
 def unbuilt_by_source():
-    source = (API / "api_op.c").read_text()
-    return re.findall(r'^ {4}UNBUILT\("(\w+)"', source, re.M)
+    source = (ROOT / "lib/schema/operations.inc").read_text()
+    return re.findall(r"^OP_LIKE\((\w+),\s+API_OP_UNBUILT,", source, re.M)
 
 
 def put(path, fresh, check):

@@ -26,42 +26,18 @@ bool forward_keeps_header(const char *name) {
 
 /* Return the member that names the operation's table, or NULL if it may not be forwarded. */
 static const char *table_member_of(const char *target) {
-    static const char *const by_name[] = {"CreateBackup",
-                                          "DeleteTable",
-                                          "DescribeContinuousBackups",
-                                          "DescribeContributorInsights",
-                                          "DescribeKinesisStreamingDestination",
-                                          "DescribeTable",
-                                          "DescribeTimeToLive",
-                                          "DisableKinesisStreamingDestination",
-                                          "EnableKinesisStreamingDestination",
-                                          "ListBackups",
-                                          "ListContributorInsights",
-                                          "UpdateContinuousBackups",
-                                          "UpdateContributorInsights",
-                                          "UpdateKinesisStreamingDestination",
-                                          "UpdateTable",
-                                          "UpdateTimeToLive",
-                                          NULL};
-    static const char *const by_arn[] = {"ListTagsOfResource",
-                                         "TagResource",
-                                         "UntagResource",
-                                         "PutResourcePolicy",
-                                         "GetResourcePolicy",
-                                         "DeleteResourcePolicy",
-                                         NULL};
-    static const char *const by_table_arn[] = {"ListExports", "ListImports", NULL};
-    static const char *const by_backup[] = {"DeleteBackup", "DescribeBackup", NULL};
+    static const struct {
+        const char *name, *member;
+    } operations[] = {
+#define OP(name, id, shape, execute, forward_by, ...) {#name, forward_by},
+#include "schema/operations.inc"
+    };
     if (strncmp(target, SERVICE, strlen(SERVICE)) != 0)
         return NULL;
-    const struct tc_slice operation = tc_slice_str(target + strlen(SERVICE));
-    if (is_one_of(operation, by_arn))
-        return "ResourceArn";
-    if (is_one_of(operation, by_table_arn))
-        return "TableArn";
-    if (is_one_of(operation, by_backup))
-        return "BackupArn";
-    return is_one_of(operation, by_name) ? "TableName" : NULL;
+    for (size_t i = 0; i < sizeof operations / sizeof *operations; i++)
+        if (strcasecmp(target + strlen(SERVICE), operations[i].name) == 0)
+            return operations[i].member;
+    return NULL;
 }
 
 static bool is_valid_header(const Tercet__Pb__Tag *h) {

@@ -229,15 +229,17 @@ static void forbid_undeclared(struct access_request *a) {
            TC_SLICE_LIT("the operation has not declared the permissions that it needs"));
 }
 
+static void (*const declare_needs[])(struct access_request *a) = {
+    [API_ROW_NONE] = forbid_undeclared,
+#define OP(name, id, shape, execute, forward_by, declare, ...) [API_ROW_##name] = declare,
+#include "schema/operations.inc"
+};
+
 struct access_need *access__needs(struct access_request *a) {
     if (a->is_declared)
         return a->needs;
     a->is_declared = true;
-    const struct access_rule *rule = access__rule(a->req->op);
-    if (rule)
-        rule->declare(a);
-    else
-        forbid_undeclared(a);
+    declare_needs[a->req->op->row](a);
     for (struct access_need *need = a->needs; need; need = need->next)
         apply_fixed_rules(a, need);
     return a->needs;
@@ -284,6 +286,6 @@ void access_check_table(struct access_request *a, const struct access_table *tab
             decide(a, need, table);
         }
     /* A list may read the record of a table that is not its resource. Item operations may not. */
-    if (!is_declared && !is_settled(a) && access__rule(a->req->op)->plane == ACCESS_DATA)
+    if (!is_declared && !is_settled(a) && a->req->op->plane == API_PLANE_DATA)
         forbid_undeclared(a);
 }

@@ -1,8 +1,8 @@
 /* access: decides whether policies allow a DynamoDB request (docs/reference/policies.md).
  *
- * The table in access_rules.c turns a request into a list of needs, each of which is an action on a
- * resource. An operation without a row is denied. Most needs can only be decided with the record of
- * their table, which has the key schema, the tags and the resource policy.
+ * The `declare` function of an operation (schema/operations.inc) turns a request into a list of
+ * needs, each of which is an action on a resource. Most needs can only be decided with the record
+ * of their table, which has the key schema, the tags and the resource policy.
  *
  * The module does no I/O, so the executor supplies the records (exec/access/exec_access.h):
  *

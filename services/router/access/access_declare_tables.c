@@ -10,6 +10,7 @@ static struct access_need *need_table(struct access_request *a, struct tc_slice 
     return access__need_table(a, a->req->op->name, api_arn_name(name_or_arn), TC_SLICE_EMPTY);
 }
 
+/* A valid signature suffices. */
 void access__nothing(struct access_request *a) {
     (void)a;
 }
@@ -18,6 +19,7 @@ void access__account(struct access_request *a) {
     access__need(a, a->req->op->name, TC_SLICE_LIT("*"));
 }
 
+/* The resource is the table in the parameter TableName. */
 void access__table(struct access_request *a) {
     const struct api_op_info *op = a->req->op;
     const struct api_shape *shape =

@@ -19,12 +19,9 @@ static bool classify(const struct api_request *req, enum api_error error,
     } else if (req->access == NULL) {
         return false;
     } else {
-        const struct access_rule *rule = access__rule(req->op);
-        enum access_plane plane = req->is_explain ? ACCESS_READ
-                                  : rule          ? rule->plane
-                                                  : ACCESS_CHANGE;
-        *ret_kind = plane == ACCESS_READ ? AUDIT_READ : AUDIT_CHANGE;
-        return plane != ACCESS_DATA;
+        enum api_plane plane = req->is_explain ? API_PLANE_READ : req->op->plane;
+        *ret_kind = plane == API_PLANE_READ ? AUDIT_READ : AUDIT_CHANGE;
+        return plane != API_PLANE_DATA;
     }
     return true;
 }

@@ -52,18 +52,6 @@ struct access_need {
     struct tc_slice reason; /* for the audit log */
 };
 
-enum access_plane {
-    ACCESS_DATA,   /* reads or writes items or stream records; audited only if denied */
-    ACCESS_READ,   /* describes or lists */
-    ACCESS_CHANGE, /* anything else */
-};
-
-struct access_rule {
-    const char *operation;
-    enum access_plane plane;
-    void (*declare)(struct access_request *a); /* adds the needs of a->req */
-};
-
 struct access_request {
     struct api_request *req;
     const char *region;
@@ -81,9 +69,6 @@ struct access_request {
     bool has_origin;
     struct iam_origin origin;
 };
-
-/* access_rules.c. Returns NULL if the operation has no row. */
-const struct access_rule *access__rule(const struct api_op_info *op);
 
 /* access_need.c */
 void *access__alloc(struct access_request *a, size_t bytes); /* zeroed */
@@ -103,57 +88,14 @@ struct access_need *access__need_arn(struct access_request *a, const char *actio
 struct access_need *access__need_table(struct access_request *a, const char *action,
                                        struct tc_slice table, struct tc_slice index);
 
-/* access_declare_items.c */
-void access__get_item(struct access_request *a);
-void access__write_item(struct access_request *a);
-void access__read_page(struct access_request *a);
-void access__batch_get(struct access_request *a);
-void access__batch_write(struct access_request *a);
-void access__transact(struct access_request *a);
-void access__statement(struct access_request *a);
-void access__statements(struct access_request *a);
+/* access_declare_*.c and access_console.c: each of these functions adds the needs of a->req. */
+#define OP(name, id, shape, execute, forward_by, declare, ...)                                     \
+    void declare(struct access_request *a);
+#include "schema/operations.inc"
 
-/* access_declare_tables.c */
-void access__nothing(struct access_request *a); /* a valid signature suffices */
-void access__account(struct access_request *a);
-void access__table(struct access_request *a); /* the one in the parameter TableName */
-void access__create_table(struct access_request *a);
-void access__update_table(struct access_request *a);
-void access__insights(struct access_request *a);
-void access__tag(struct access_request *a);
-void access__untag(struct access_request *a);
-void access__list_tags(struct access_request *a);
-void access__resource_policy(struct access_request *a);
-void access__enable_kinesis(struct access_request *a);
-void access__describe_stream(struct access_request *a);
-void access__get_iterator(struct access_request *a);
-void access__get_records(struct access_request *a);
-void access__global_table(struct access_request *a);
-void access__search_vectors(struct access_request *a);
-/* Add the needs for a table that will receive a copy of another table's items. */
+/* access_declare_tables.c: add the needs for a table that will receive a copy of another table's
+ * items. */
 void access__need_copy(struct access_request *a, struct api_arn table);
-
-/* access_declare_jobs.c */
-void access__backup(struct access_request *a);
-void access__restore_backup(struct access_request *a);
-void access__restore_point(struct access_request *a);
-void access__export(struct access_request *a);
-void access__describe_export(struct access_request *a);
-void access__import(struct access_request *a);
-void access__describe_import(struct access_request *a);
-void access__start_bulk(struct access_request *a);
-void access__bulk(struct access_request *a);
-
-/* access_declare_lists.c */
-void access__list_tables(struct access_request *a);
-void access__list_backups(struct access_request *a);
-void access__list_streams(struct access_request *a);
-void access__list_insights(struct access_request *a);
-void access__list_jobs(struct access_request *a);
-
-/* access_console.c */
-void access__view_cluster(struct access_request *a);
-void access__view_table(struct access_request *a);
 
 /* access.c */
 /* Decide a need that is not one of the request's, without denying the request. */

@@ -1,5 +1,5 @@
 /* The API's operations, and the tables that describe their parameters. To add a parameter, add an
- * api_field row. To add an operation, add an api_op_info row and its shape. */
+ * api_field row. To add an operation, add a row to schema/operations.inc. */
 #ifndef TC_ROUTER_API_OP_H
 #define TC_ROUTER_API_OP_H
 
@@ -64,72 +64,45 @@ struct api_shape {
     const char *name; /* the name in the service model; NULL for an operation's input */
 };
 
+/* What a request does. Several operations can share a value, as TransactGetItems and
+ * TransactWriteItems do, and a PartiQL statement takes the value of the operation it runs as. */
 enum api_op {
-    API_OP_BATCH_GET_ITEM,
-    API_OP_BATCH_WRITE_ITEM,
-    API_OP_CANCEL_BULK,
-    API_OP_CREATE_BACKUP,
-    API_OP_CREATE_TABLE,
-    API_OP_DELETE_BACKUP,
-    API_OP_DELETE_ITEM,
-    API_OP_DELETE_POLICY,
-    API_OP_DELETE_TABLE,
-    API_OP_DESCRIBE_BACKUP,
-    API_OP_DESCRIBE_BULK,
-    API_OP_DESCRIBE_ENDPOINTS,
-    API_OP_DESCRIBE_EXPORT,
-    API_OP_DESCRIBE_IMPORT,
-    API_OP_DESCRIBE_INSIGHTS,
-    API_OP_DESCRIBE_KINESIS,
-    API_OP_DESCRIBE_LIMITS,
-    API_OP_DESCRIBE_RECOVERY, /* DescribeContinuousBackups */
-    API_OP_DESCRIBE_STREAM,
-    API_OP_DESCRIBE_TABLE,
-    API_OP_DESCRIBE_TTL,
-    API_OP_DISABLE_KINESIS,
-    API_OP_ENABLE_KINESIS,
-    API_OP_EXPORT,
-    API_OP_GET_ITEM,
-    API_OP_GET_ITERATOR,
-    API_OP_GET_POLICY,
-    API_OP_GET_RECORDS,
-    API_OP_IMPORT,
-    API_OP_LIST_BACKUPS,
-    API_OP_LIST_BULK,
-    API_OP_LIST_EXPORTS,
-    API_OP_LIST_IMPORTS,
-    API_OP_LIST_INSIGHTS,
-    API_OP_LIST_STREAMS,
-    API_OP_LIST_TABLES,
-    API_OP_LIST_TAGS,
-    API_OP_PUT_ITEM,
-    API_OP_PUT_POLICY,
-    API_OP_QUERY,
-    API_OP_RESTORE_BACKUP, /* RestoreTableFromBackup */
-    API_OP_RESTORE_POINT,  /* RestoreTableToPointInTime */
-    API_OP_SCAN,
-    API_OP_START_BULK,
-    API_OP_TAG_RESOURCE,
-    API_OP_UNTAG_RESOURCE,
-    API_OP_UPDATE_INSIGHTS,
-    API_OP_UPDATE_ITEM,
-    API_OP_UPDATE_KINESIS,
-    API_OP_UPDATE_RECOVERY, /* UpdateContinuousBackups */
-    API_OP_UPDATE_TABLE,
-    API_OP_UPDATE_TTL,
-    API_OP_STATEMENT_BATCH,    /* BatchExecuteStatement */
-    API_OP_STATEMENT,          /* ExecuteStatement */
-    API_OP_STATEMENT_TRANSACT, /* ExecuteTransaction */
-    API_OP_TRANSACT,           /* TransactGetItems, TransactWriteItems */
+#define OP(name, id, ...) id,
+#define OP_LIKE(...)
+#include "schema/operations.inc"
     API_OP_CONSOLE, /* TercetConsole.*: only authorized and audited, for tercet-console */
     API_OP_UNBUILT, /* recognized but not implemented; see api_unbuilt.h */
 };
 
+/* Identifies the operation that the client named. It indexes arrays that hold other columns. */
+enum api_row {
+    API_ROW_NONE,
+#define OP(name, ...) API_ROW_##name,
+#include "schema/operations.inc"
+};
+
+enum api_plane {
+    API_PLANE_DATA,   /* reads or writes items or stream records; audited only if denied */
+    API_PLANE_READ,   /* describes or lists */
+    API_PLANE_CHANGE, /* anything else */
+};
+
+/* A row of schema/operations.inc, which describes the columns. It omits `declare` and `execute`, so
+ * that the decoder can be linked without them. */
 struct api_op_info {
     const char *name;
+    enum api_row row;
     enum api_op op;
-    bool streams; /* DynamoDBStreams_20120810 */
     const struct api_shape *shape;
+    const char *forward_by;
+    enum api_plane plane;
+
+    /* The remaining members are optional. */
+    bool streams;            /* DynamoDBStreams_20120810 */
+    bool skips_table_record; /* may name a table without reading it; see exec__run_in_region */
+    /* The operation continues while the system tables are unavailable, so it uses the cached list
+     * of connected regions. The others need those tables anyway, and read the current list. */
+    bool survives_outage;
     /* Validation rules that involve several members. Either callback may be NULL. A callback
      * returns false after reporting an error. `mix` checks for members that exclude each other, and
      * runs before invalid attribute values are reported. `check` runs after that. */
@@ -139,24 +112,11 @@ struct api_op_info {
 
 /* Find an operation by the value of X-Amz-Target. Returns NULL if it is unknown. */
 const struct api_op_info *api_op_find(struct tc_slice target);
-/* Return all operations, for metrics and tests. */
+/* Return all operations except the console's, for tools and tests. */
 const struct api_op_info *api_op_all(size_t *ret_count);
 
-extern const struct api_shape api_shape_statement, api_shape_statement_batch,
-    api_shape_statement_transact;
-extern const struct api_shape api_shape_create_table, api_shape_update_table, api_shape_table_only,
-    api_shape_list_tables, api_shape_nothing, api_shape_put_item, api_shape_delete_item,
-    api_shape_update_item, api_shape_get_item, api_shape_query, api_shape_scan, api_shape_batch_get,
-    api_shape_batch_write, api_shape_update_ttl, api_shape_tag_resource, api_shape_untag_resource,
-    api_shape_list_tags, api_shape_transact_get, api_shape_transact_write,
-    api_shape_update_recovery, api_shape_restore_point, api_shape_restore_backup,
-    api_shape_create_backup, api_shape_backup_only, api_shape_list_backups, api_shape_export,
-    api_shape_export_only, api_shape_list_exports, api_shape_import, api_shape_import_only,
-    api_shape_list_imports, api_shape_describe_insights, api_shape_list_insights,
-    api_shape_update_insights, api_shape_list_streams, api_shape_describe_stream,
-    api_shape_get_iterator, api_shape_get_records, api_shape_kinesis, api_shape_update_kinesis;
-extern const struct api_shape api_shape_start_bulk, api_shape_bulk_only, api_shape_list_bulk;
-extern const struct api_shape api_shape_put_policy, api_shape_get_policy, api_shape_delete_policy;
+#define OP(name, id, shape, ...) extern const struct api_shape shape;
+#include "schema/operations.inc"
 
 bool api_check_create_table(struct api_decoder *d, const void *input);
 bool api_check_update_table(struct api_decoder *d, const void *input);

@@ -5,9 +5,7 @@
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
 #include "router/exec/access/exec_access.h"
-#include "router/exec/bulk/exec_bulk.h"
 #include "router/exec/exec_checksum.h"
-#include "router/exec/policies/exec_policy.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/replicas/exec_forward.h"
 #include "router/exec/replicas/exec_scope.h"
@@ -208,67 +206,12 @@ uint64_t exec_wall_ms(const struct exec *exec) {
 
 static void run_operation(struct exec_op *op) {
     static void (*const run[])(struct exec_op * op) = {
-        [API_OP_BATCH_GET_ITEM] = exec__batch_get,
-        [API_OP_BATCH_WRITE_ITEM] = exec__batch_write,
-        [API_OP_CANCEL_BULK] = exec__cancel_bulk,
-        [API_OP_CREATE_BACKUP] = exec__create_backup,
-        [API_OP_CREATE_TABLE] = exec__create_table,
-        [API_OP_DELETE_BACKUP] = exec__use_backup,
-        [API_OP_DELETE_ITEM] = exec__delete_item,
-        [API_OP_DELETE_POLICY] = exec__resource_policy,
-        [API_OP_DELETE_TABLE] = exec__delete_table,
-        [API_OP_DESCRIBE_BACKUP] = exec__describe_backup,
-        [API_OP_DESCRIBE_BULK] = exec__describe_bulk,
-        [API_OP_DESCRIBE_ENDPOINTS] = exec__describe_endpoints,
-        [API_OP_DESCRIBE_EXPORT] = exec__describe_export,
-        [API_OP_DESCRIBE_IMPORT] = exec__describe_import,
-        [API_OP_DESCRIBE_INSIGHTS] = exec__describe_insights,
-        [API_OP_DESCRIBE_KINESIS] = exec__describe_kinesis,
-        [API_OP_DESCRIBE_LIMITS] = exec__describe_limits,
-        [API_OP_DESCRIBE_RECOVERY] = exec__describe_recovery,
-        [API_OP_DESCRIBE_STREAM] = exec__describe_stream,
-        [API_OP_DESCRIBE_TABLE] = exec__describe_table,
-        [API_OP_DESCRIBE_TTL] = exec__describe_ttl,
-        [API_OP_DISABLE_KINESIS] = exec__change_kinesis,
-        [API_OP_ENABLE_KINESIS] = exec__change_kinesis,
-        [API_OP_EXPORT] = exec__export,
-        [API_OP_GET_ITEM] = exec__get_item,
-        [API_OP_GET_POLICY] = exec__resource_policy,
-        [API_OP_GET_ITERATOR] = exec__get_iterator,
-        [API_OP_GET_RECORDS] = exec__get_records,
-        [API_OP_LIST_BACKUPS] = exec__list_backups,
-        [API_OP_LIST_BULK] = exec__list_bulk,
-        [API_OP_IMPORT] = exec__import,
-        [API_OP_LIST_EXPORTS] = exec__list_exports,
-        [API_OP_LIST_IMPORTS] = exec__list_imports,
-        [API_OP_LIST_INSIGHTS] = exec__list_insights,
-        [API_OP_LIST_STREAMS] = exec__list_streams,
-        [API_OP_LIST_TABLES] = exec__list_tables,
-        [API_OP_LIST_TAGS] = exec__list_tags,
-        [API_OP_PUT_ITEM] = exec__put_item,
-        [API_OP_PUT_POLICY] = exec__resource_policy,
-        [API_OP_QUERY] = exec__read_page,
-        [API_OP_RESTORE_BACKUP] = exec__use_backup,
-        [API_OP_RESTORE_POINT] = exec__restore_point,
-        [API_OP_SCAN] = exec__read_page,
-        [API_OP_START_BULK] = exec__start_bulk,
-        [API_OP_TAG_RESOURCE] = exec__change_tags,
-        [API_OP_UNTAG_RESOURCE] = exec__change_tags,
-        [API_OP_UPDATE_INSIGHTS] = exec__update_insights,
-        [API_OP_UPDATE_ITEM] = exec__update_item,
-        [API_OP_UPDATE_KINESIS] = exec__change_kinesis,
-        [API_OP_UPDATE_RECOVERY] = exec__update_recovery,
-        [API_OP_UPDATE_TABLE] = exec__update_table,
-        [API_OP_UPDATE_TTL] = exec__update_ttl,
-        [API_OP_STATEMENT_BATCH] = exec__statement_batch,
-        [API_OP_STATEMENT] = exec__statement,
-        [API_OP_STATEMENT_TRANSACT] = exec__statement_transact,
-        [API_OP_TRANSACT] = exec__transact,
-        [API_OP_UNBUILT] = exec__unbuilt,
+#define OP(name, id, shape, execute, ...) [API_ROW_##name] = execute,
+#include "schema/operations.inc"
     };
-    const struct api_request *req = op->req;
-    TC_ASSERT(req->op->op < sizeof run / sizeof run[0] && run[req->op->op] != NULL);
-    exec__run_in_region(op, run[req->op->op]);
+    const enum api_row row = op->req->op->row;
+    TC_ASSERT(row < sizeof run / sizeof run[0] && run[row] != NULL);
+    exec__run_in_region(op, run[row]);
 }
 
 static void check_format_level(struct exec_op *op) {

@@ -202,52 +202,11 @@ void exec__insights_sample_throttled(struct exec *e, const Tercet__Pb__TableDesc
 /* exec_item.c: run an item operation for which op->programs and op->table are set. */
 void exec__send_item(struct exec_op *op);
 
-/* The operations. */
-void exec__get_item(struct exec_op *op);
-void exec__put_item(struct exec_op *op);
-void exec__update_item(struct exec_op *op);
-void exec__delete_item(struct exec_op *op);
-void exec__read_page(struct exec_op *op); /* Query, Scan */
-void exec__batch_get(struct exec_op *op);
-void exec__batch_write(struct exec_op *op);
-void exec__create_table(struct exec_op *op);
-void exec__describe_table(struct exec_op *op);
-void exec__list_tables(struct exec_op *op);
-void exec__update_table(struct exec_op *op);
-void exec__update_replicas(struct exec_op *op); /* UpdateTable with ReplicaUpdates */
-void exec__delete_table(struct exec_op *op);
-void exec__change_tags(struct exec_op *op);
-void exec__list_tags(struct exec_op *op);
-void exec__update_ttl(struct exec_op *op);
-void exec__describe_ttl(struct exec_op *op);
-void exec__describe_insights(struct exec_op *op);
-void exec__list_insights(struct exec_op *op);
-void exec__update_insights(struct exec_op *op);
-void exec__describe_limits(struct exec_op *op);
-void exec__describe_endpoints(struct exec_op *op);
-void exec__describe_recovery(struct exec_op *op);
-void exec__update_recovery(struct exec_op *op);
-void exec__restore_point(struct exec_op *op);
-void exec__use_backup(struct exec_op *op); /* RestoreTableFromBackup, DeleteBackup */
-void exec__create_backup(struct exec_op *op);
-void exec__describe_backup(struct exec_op *op);
-void exec__list_backups(struct exec_op *op);
-void exec__export(struct exec_op *op);
-void exec__describe_export(struct exec_op *op);
-void exec__list_exports(struct exec_op *op);
-void exec__import(struct exec_op *op);
-void exec__describe_import(struct exec_op *op);
-void exec__list_imports(struct exec_op *op);
-void exec__change_kinesis(struct exec_op *op); /* enable, disable or update a destination */
-void exec__describe_kinesis(struct exec_op *op);
-void exec__describe_stream(struct exec_op *op);
-void exec__get_iterator(struct exec_op *op);
-void exec__get_records(struct exec_op *op);
-void exec__list_streams(struct exec_op *op);
-void exec__statement_batch(struct exec_op *op);
-void exec__statement(struct exec_op *op);
-void exec__statement_transact(struct exec_op *op);
-void exec__transact(struct exec_op *op);
-void exec__unbuilt(struct exec_op *op);
+/* exec_replica_update.c: UpdateTable with ReplicaUpdates. */
+void exec__update_replicas(struct exec_op *op);
+
+/* The executors of the operations. Each must complete or fail the op, immediately or later. */
+#define OP(name, id, shape, execute, ...) void execute(struct exec_op *op);
+#include "schema/operations.inc"
 
 #endif

@@ -9,7 +9,7 @@ from botocore.exceptions import ClientError
 from callers import ACCOUNT, ARN, CONSOLE, OWN_KEYS, Caller, User, allow, denial, deny, document, indexed_table, new_table, strings, table_arn
 from conftest import start
 
-OPERATIONS = pathlib.Path(__file__).parents[3] / "services/router/api/api_op.c"
+OPERATIONS = pathlib.Path(__file__).parents[3] / "lib/schema/operations.inc"
 KINESIS = f"arn:aws:kinesis:us-east-1:{ACCOUNT}:stream/out"
 READS = ["GetItem", "BatchGetItem", "Query", "TransactGetItems", "ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction"]
 NO_ID = "01700000000000-00000000"
@@ -217,7 +217,7 @@ def hidden(root, alice):
 
 
 def test_every_operation_has_a_row(cluster):
-    routed = set(re.findall(r'^    [A-Z]+\(\s*"(\w+)"', OPERATIONS.read_text(), re.MULTILINE))
+    routed = set(re.findall(r"^OP(?:_LIKE)?\((\w+),", OPERATIONS.read_text(), re.MULTILINE))
     modeled = {op for service in ("dynamodb", "dynamodbstreams") for op in cluster.client(service=service).meta.service_model.operation_names}
     assert {label.split()[0] for label in LABELS} | {"DescribeEndpoints"} == routed - CONSOLE == modeled
 

@@ -145,7 +145,7 @@ static void begin_explaining(struct exec_op *op) {
     tc_buf_deinit(&message);
 }
 
-static void respond_to_console(struct exec_op *op) {
+void exec__console(struct exec_op *op) {
     access_console_respond(op->req->access, op->authorized);
     exec__complete(op);
 }
@@ -162,7 +162,7 @@ void exec__authorize(struct exec_op *op, void (*then)(struct exec_op *op)) {
     struct api_request *req = op->req;
     access_begin(req, op->exec->region);
     bool is_console = req->op->op == API_OP_CONSOLE;
-    op->found = is_console ? respond_to_console : then;
+    op->found = is_console ? exec__console : then;
     if (req->is_explain)
         begin_explaining(op);
     else if (is_for_other_region(op))

@@ -1,5 +1,8 @@
-/* DescribeBulkOperation, CancelBulkOperation and ListBulkOperations. */
-#include "router/exec/bulk/exec_bulk.h"
+/* DescribeBulkOperation, CancelBulkOperation and ListBulkOperations.
+ *
+ * The router only reads and writes the records of bulk operations (engine/system/bulk.h), and
+ * tercet-backup does the work. */
+#include "router/exec/exec_private.h"
 
 #include "router/api/bulk/api_write_bulk.h"
 #include "router/api/transfer/api_write_transfer.h"

@@ -3,7 +3,7 @@
 #include "core/cluster/format_levels.h"
 #include "router/api/bulk/api_write_bulk.h"
 #include "router/exec/access/exec_access.h"
-#include "router/exec/bulk/exec_bulk.h"
+#include "router/exec/exec_private.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_table.h"
 

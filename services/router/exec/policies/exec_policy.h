@@ -8,9 +8,6 @@
 
 #include "router/exec/tables/exec_table.h"
 
-/* exec_policy.c: PutResourcePolicy, GetResourcePolicy and DeleteResourcePolicy. */
-void exec__resource_policy(struct exec_op *op);
-
 /* exec_policy_document.c. The functions that return an error put its message in op->diag. */
 /* Call `then` if `document` is absent, or once this router's identities are current, provided that
  * every router enforces policies. Otherwise respond. */

@@ -8,21 +8,7 @@
 
 /* The receiving replicator must be able to read the table's name in the body. */
 static bool can_forward(const struct api_request *req) {
-    static const enum api_op operations[] = {
-        API_OP_CREATE_BACKUP,    API_OP_DELETE_TABLE,      API_OP_DESCRIBE_INSIGHTS,
-        API_OP_DESCRIBE_KINESIS, API_OP_DESCRIBE_RECOVERY, API_OP_DESCRIBE_TABLE,
-        API_OP_DESCRIBE_TTL,     API_OP_DISABLE_KINESIS,   API_OP_ENABLE_KINESIS,
-        API_OP_LIST_INSIGHTS,    API_OP_LIST_TAGS,         API_OP_TAG_RESOURCE,
-        API_OP_UNTAG_RESOURCE,   API_OP_UPDATE_INSIGHTS,   API_OP_UPDATE_KINESIS,
-        API_OP_UPDATE_RECOVERY,  API_OP_UPDATE_TABLE,      API_OP_UPDATE_TTL,
-        API_OP_DELETE_BACKUP,    API_OP_DESCRIBE_BACKUP,   API_OP_LIST_BACKUPS,
-        API_OP_LIST_EXPORTS,     API_OP_LIST_IMPORTS,      API_OP_PUT_POLICY,
-        API_OP_GET_POLICY,       API_OP_DELETE_POLICY,
-    };
-    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++)
-        if (req->op->op == operations[i])
-            return !api_is_forwarded(req->http) && req->http->plain.len == 0;
-    return false;
+    return req->op->forward_by && !api_is_forwarded(req->http) && req->http->plain.len == 0;
 }
 
 static void on_forwarded(struct exec_op *op, const Tercet__Pb__RegionReply *reply) {
@@ -115,13 +101,6 @@ enum api_error exec__reject_former_replica(struct exec_op *op,
 
 /* ---- operations that do not read their table */
 
-static bool skips_table_record(enum api_op what) {
-    return what == API_OP_DESCRIBE_BACKUP || what == API_OP_DELETE_BACKUP ||
-           what == API_OP_RESTORE_BACKUP || what == API_OP_LIST_BACKUPS ||
-           what == API_OP_LIST_EXPORTS || what == API_OP_LIST_IMPORTS ||
-           what == API_OP_LIST_STREAMS;
-}
-
 /* A job that prunes the backups of a replica that has left would delete the local ones instead. */
 static void run_locally(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
     const struct tc_slice former = d ? find_former_region(op, d) : TC_SLICE_EMPTY;
@@ -154,7 +133,7 @@ static void on_table_read(struct route_call *call, tc_err err, const ProtobufCMe
 
 void exec__run_in_region(struct exec_op *op, void (*run)(struct exec_op *op)) {
     const struct api_request *req = op->req;
-    if (!skips_table_record(req->op->op) || req->named_table.len == 0 ||
+    if (!req->op->skips_table_record || req->named_table.len == 0 ||
         tc_slice_eq(req->signed_region, tc_slice_str(op->exec->region))) {
         run(op);
         return;

@@ -136,20 +136,6 @@ static void on_regions_unavailable(struct exec_walk *w) {
                    w->op->exec->region);
 }
 
-/* These operations continue while the system tables are unavailable. The others need those tables
- * anyway, so they always read the current list. */
-static bool may_use_cache(const struct api_op_info *info) {
-    static const enum api_op operations[] = {
-        API_OP_GET_ITEM, API_OP_PUT_ITEM,  API_OP_UPDATE_ITEM,     API_OP_DELETE_ITEM,
-        API_OP_QUERY,    API_OP_SCAN,      API_OP_BATCH_GET_ITEM,  API_OP_BATCH_WRITE_ITEM,
-        API_OP_TRANSACT, API_OP_STATEMENT, API_OP_STATEMENT_BATCH, API_OP_STATEMENT_TRANSACT,
-    };
-    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++)
-        if (info->op == operations[i])
-            return true;
-    return info->streams || info->op == API_OP_DESCRIBE_LIMITS;
-}
-
 /* Return true if the request acts on this cluster's tables whichever regions are connected. */
 static bool is_surely_local(const struct exec_op *op) {
     const struct api_slices *arns = &op->req->arns;
@@ -187,7 +173,7 @@ static void check_connected(struct exec_op *op, void (*then)(struct exec_op *op)
                                        .failed = on_regions_unavailable},
                               .then = then,
                               .deadline_ns = op->deadline_ns};
-    if (may_use_cache(op->req->op) && read_cache(c, now_ns)) {
+    if (op->req->op->survives_outage && read_cache(c, now_ns)) {
         decide(c, c->cached);
         return;
     }

@@ -26,15 +26,6 @@ static bool is_allowed(struct api_request req, const Tercet__Pb__TableDescriptor
     return allowed;
 }
 
-static void every_operation_is_declared(void **state) {
-    size_t count;
-    const struct api_op_info *ops = api_op_all(&count);
-    (void)state;
-    for (size_t i = 0; i < count; i++)
-        if (access__rule(&ops[i]) == NULL)
-            fail_msg("%s needs a row in access_rules.c", ops[i].name);
-}
-
 static void undeclared_operations_and_tables_are_denied(void **state) {
     const struct api_op_info added = {.name = "AddedLater"};
     const struct api_get_item in = {.table_name = TC_SLICE_LIT("named")};
@@ -72,7 +63,6 @@ static void the_canaries_key_only_probes(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_operation_is_declared),
         cmocka_unit_test(undeclared_operations_and_tables_are_denied),
         cmocka_unit_test(an_invalid_policy_allows_only_its_deletion),
         cmocka_unit_test(the_canaries_key_only_probes),

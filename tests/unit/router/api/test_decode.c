@@ -457,6 +457,22 @@ static void operations_are_found_by_target(void **state) {
     assert_null(api_op_find(TC_SLICE_EMPTY));
 }
 
+/* The replicator admits a forwarded request by the table that this parameter names. */
+static void forwarded_operations_name_their_table(void **state) {
+    (void)state;
+    size_t count;
+    const struct api_op_info *all = api_op_all(&count);
+    for (const struct api_op_info *op = all; op < all + count; op++) {
+        if (op->forward_by == NULL)
+            continue;
+        bool found = false;
+        for (size_t i = 0; i < op->shape->count; i++)
+            found = found || strcmp(op->shape->fields[i].name, op->forward_by) == 0;
+        if (!found || op->streams || op->plane == API_PLANE_DATA)
+            fail_msg("%s cannot be forwarded by %s", op->name, op->forward_by);
+    }
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 const struct CMUnitTest api_decode_tests[API_DECODE_TESTS] = {
     TEST(put_item_is_decoded),
@@ -470,4 +486,5 @@ const struct CMUnitTest api_decode_tests[API_DECODE_TESTS] = {
     TEST(keys_of_one_table_are_bounded),
     TEST(sizes_are_bounded),
     TEST(operations_are_found_by_target),
+    TEST(forwarded_operations_name_their_table),
 };
