@@ -1,0 +1,1 @@
+tc_test(http_client LINK http_client)
