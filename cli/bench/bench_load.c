@@ -4,8 +4,8 @@
 #include "base/assert.h"
 #include "http/sigv4/sigv4.h"
 
-#include <curl/curl.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -16,6 +16,7 @@ enum {
 };
 
 struct worker {
+    struct load *load;
     struct client_connection connection;
     struct tc_buf body;
     struct tc_buf response;
@@ -29,7 +30,7 @@ struct worker {
 struct load {
     const struct bench_run *run;
     struct sigv4 *signer;
-    CURLM *multi;
+    struct http_driver *driver;
     struct worker *workers;
     struct worker *idle;
     uint64_t inserted; /* records inserted by the initial load */
@@ -94,14 +95,16 @@ static void prepare_request(struct worker *c, struct sigv4 *signer, const char *
                                         (uint64_t)time(NULL)));
 }
 
+static void finish_request(void *user);
+
 static void worker_init(struct worker *c, const struct bench_target *t) {
-    c->connection = (struct client_connection){.target = t->api,
-                                               .response = &c->response,
-                                               .response_bytes_max = RESPONSE_BYTES_MAX,
-                                               .timeout_ms = TIMEOUT_MS};
-    tc_err err = client_connection_open(&c->connection);
-    TC_ASSERT(err == TC_OK);
-    curl_easy_setopt(c->connection.curl, CURLOPT_PRIVATE, c);
+    c->connection.target = t->api;
+    c->connection.http.request = (struct http_outgoing){.response = &c->response,
+                                                        .response_bytes_max = RESPONSE_BYTES_MAX,
+                                                        .timeout_ms = TIMEOUT_MS,
+                                                        .uses_proxy = true,
+                                                        .on_done = finish_request,
+                                                        .user = c};
 }
 
 static void worker_deinit(struct worker *c) {
@@ -117,14 +120,14 @@ tc_err bench_call(const struct bench_target *t, const char *operation, struct tc
     worker_init(&c, t);
     tc_buf_append_slice(&c.body, body);
     prepare_request(&c, signer, operation);
-    CURLcode code = curl_easy_perform(c.connection.curl);
-    curl_easy_getinfo(c.connection.curl, CURLINFO_RESPONSE_CODE, ret_status);
+    const struct http_result *result = http_exchange_run(&c.connection.http);
+    *ret_status = result->head_status;
     tc_buf_clear(ret_response);
-    tc_buf_append_slice(ret_response, code == CURLE_OK ? tc_buf_slice(&c.response)
-                                                       : tc_slice_str(curl_easy_strerror(code)));
+    tc_buf_append_slice(ret_response, result->err == TC_OK ? tc_buf_slice(&c.response)
+                                                           : tc_slice_str(result->problem));
     worker_deinit(&c);
     sigv4_free(signer);
-    return code == CURLE_OK ? TC_OK : TC_EUNAVAILABLE;
+    return result->err == TC_OK ? TC_OK : TC_EUNAVAILABLE;
 }
 
 /* ---- items */
@@ -171,7 +174,7 @@ static void send_request(struct load *l, struct worker *c) {
     if (c->modifies) {
         operation = append_put(&c->body, t, c->record);
         prepare_request(c, l->signer, operation);
-        curl_multi_add_handle(l->multi, c->connection.curl);
+        http_driver_start(l->driver, &c->connection.http);
         return;
     }
     if (l->run->keys)
@@ -187,19 +190,18 @@ static void send_request(struct load *l, struct worker *c) {
     c->modifies = op == BENCH_MODIFY;
     c->began_ns = now_ns();
     prepare_request(c, l->signer, operation);
-    curl_multi_add_handle(l->multi, c->connection.curl);
+    http_driver_start(l->driver, &c->connection.http);
 }
 
-static void record_result(struct load *l, struct worker *c, CURLcode code, long status) {
-    bool ok = code == CURLE_OK && status == 200;
-    const char *why = code == CURLE_OK ? (const char *)c->response.data : curl_easy_strerror(code);
-    size_t len = code == CURLE_OK ? c->response.len : strlen(why);
-    if (ok) {
+static void record_result(struct load *l, struct worker *c, const struct http_result *result) {
+    const char *why = result->err == TC_OK ? (const char *)c->response.data : result->problem;
+    size_t len = result->err == TC_OK ? c->response.len : strlen(why);
+    if (result->status == 200) {
         l->second.ok++;
         l->second.latency[c->op][bucket_of(now_ns() - c->began_ns)]++;
         return;
     }
-    if (status == 400 && memmem(why, len, "Throughput", 10))
+    if (result->status == 400 && memmem(why, len, "Throughput", 10))
         l->second.throttled++;
     else
         l->second.failed++;
@@ -209,19 +211,16 @@ static void record_result(struct load *l, struct worker *c, CURLcode code, long 
     l->reported = true;
 }
 
-static void finish_request(struct load *l, const CURLMsg *m) {
-    struct worker *c = NULL;
-    long status = 0;
-    CURLcode code = m->data.result;
-    curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &c);
-    curl_easy_getinfo(m->easy_handle, CURLINFO_RESPONSE_CODE, &status);
-    curl_multi_remove_handle(l->multi, c->connection.curl);
-    if (c->modifies && code == CURLE_OK && status == 200) {
+static void finish_request(void *user) {
+    struct worker *c = user;
+    struct load *l = c->load;
+    const struct http_result *result = &c->connection.http.result;
+    if (c->modifies && result->status == 200) {
         send_request(l, c);
         c->modifies = false;
         return;
     }
-    record_result(l, c, code, status);
+    record_result(l, c, result);
     c->modifies = false;
     c->next_idle = l->idle;
     l->idle = c;
@@ -247,13 +246,9 @@ static int start_idle(struct load *l, uint64_t now) {
 }
 
 static void poll_requests(struct load *l, int wait_ms) {
-    int running = 0, left = 0;
-    curl_multi_perform(l->multi, &running);
-    for (CURLMsg *m; (m = curl_multi_info_read(l->multi, &left)) != NULL;)
-        if (m->msg == CURLMSG_DONE)
-            finish_request(l, m);
+    http_driver_poll(l->driver, 0);
     if (l->idle == NULL || !has_more_requests(l) || wait_ms == 1)
-        curl_multi_poll(l->multi, NULL, 0, wait_ms, NULL);
+        http_driver_wait(l->driver, (uint64_t)wait_ms);
 }
 
 static bool all_idle(const struct load *l) {
@@ -281,21 +276,22 @@ static void run_load(struct load *l) {
 }
 
 tc_err bench_load(const struct bench_run *run) {
-    struct load l = {.run = run, .signer = sigv4_new(), .multi = curl_multi_init()};
+    struct load l = {
+        .run = run, .signer = sigv4_new(), .driver = http_driver_new(run->connections)};
     l.workers = calloc(run->connections, sizeof *l.workers);
-    TC_ASSERT(l.multi != NULL && l.workers != NULL);
-    curl_multi_setopt(l.multi, CURLMOPT_MAXCONNECTS, (long)run->connections);
+    TC_ASSERT(l.workers != NULL);
     for (uint32_t i = 0; i < run->connections; i++) {
         worker_init(&l.workers[i], &run->target);
+        l.workers[i].load = &l;
         l.workers[i].next_idle = l.idle;
         l.idle = &l.workers[i];
     }
     run_load(&l);
     for (uint32_t i = 0; i < run->connections; i++) {
-        curl_multi_remove_handle(l.multi, l.workers[i].connection.curl);
+        http_driver_cancel(l.driver, &l.workers[i].connection.http);
         worker_deinit(&l.workers[i]);
     }
-    curl_multi_cleanup(l.multi);
+    http_driver_free(l.driver);
     sigv4_free(l.signer);
     free(l.workers);
     return TC_OK;

@@ -1,2 +1,2 @@
 find_package(Threads REQUIRED)
-tc_library(objstore LINK sigv4 crypto core_json base curl expat Threads::Threads)
+tc_library(objstore LINK sigv4 crypto core_json base http_client expat Threads::Threads)

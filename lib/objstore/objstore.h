@@ -193,8 +193,7 @@ struct objstore_s3_config {
 /* Open an S3 bucket over HTTP(S), with requests signed by Signature Version 4. Uploads carry a
  * signed SHA-256 and a CRC32C. Reads of entire objects are verified if the server returns the
  * checksum. The HTTP status alone is never trusted (docs/internals/decisions/0005-object-store.md).
- * Strings are copied. curl_global_init must have run; in a single-threaded program the first
- * curl_easy_init does that.
+ * Strings are copied.
  *   Errors   TC_EINVAL (endpoint, bucket or prefix), TC_ENOMEM */
 TC_MUST_USE tc_err objstore_s3_new(const struct objstore_s3_config *config,
                                    struct objstore **ret_store);

@@ -1,13 +1,12 @@
 /* Requests a role's key from its provider. */
 #include "objstore/role.h"
 
-#include "base/assert.h"
 #include "base/minmax.h"
 #include "crypto/secret.h"
+#include "http/client/url.h"
 #include "objstore/http_call.h"
 
 #include <ctype.h>
-#include <curl/curl.h>
 
 enum {
     HTTP_OK = 200,
@@ -19,6 +18,7 @@ enum {
 struct fetch {
     const struct objstore_credentials *credentials;
     struct role_provider provider;
+    struct http_exchange http;
     struct tc_buf token;
     struct tc_buf response;
     struct tc_buf *why;
@@ -53,38 +53,28 @@ static tc_err read_token(struct fetch *f) {
 }
 
 static void append_parameter(struct tc_buf *form, const char *name, struct tc_slice value) {
-    TC_ASSERT(value.len > 0);
-    char *encoded = curl_easy_escape(NULL, (const char *)value.data, (int)value.len);
-    TC_ASSERT(encoded != NULL);
-    tc_buf_printf(form, "&%s=%s", name, encoded);
-    crypto_wipe(encoded, strlen(encoded));
-    curl_free(encoded);
+    tc_buf_printf(form, "&%s=", name);
+    http_url_escape(value, form);
 }
 
-static struct objstore_http_result send_request(struct fetch *f) {
-    struct objstore_http_request request = {.url = f->provider.url,
-                                            .ca_file = variable(f, "AWS_CA_BUNDLE")};
+static void send_request(struct fetch *f) {
     struct tc_buf text = {0};
-    struct curl_slist authorization = {0};
     if (f->provider.kind == ROLE_WEB_IDENTITY) {
         const char *session = variable(f, "AWS_ROLE_SESSION_NAME");
         tc_buf_append_str(&text, "Action=AssumeRoleWithWebIdentity&Version=2011-06-15");
         append_parameter(&text, "RoleArn", tc_slice_str(variable(f, "AWS_ROLE_ARN")));
         append_parameter(&text, "RoleSessionName", tc_slice_str(session[0] ? session : "tercet"));
         append_parameter(&text, "WebIdentityToken", tc_buf_slice(&f->token));
-        request.body = tc_buf_slice(&text);
     } else if (f->token.len > 0) {
-        tc_buf_printf(&text, "Authorization: %.*s%c", TC_SLICE_ARGS(tc_buf_slice(&f->token)), 0);
-        authorization.data = (char *)text.data;
-        request.headers = &authorization;
+        http_exchange_add_header(&f->http, TC_SLICE_LIT("Authorization"), tc_buf_slice(&f->token));
     }
-    const struct objstore_http_result result = objstore_http_call(&request, &f->response);
+    objstore_http_call(&f->http, f->provider.url, variable(f, "AWS_CA_BUNDLE"), tc_buf_slice(&text),
+                       &f->response);
     crypto_wipe_buf(&text);
-    return result;
 }
 
 /* The provider's clock measures the lifetime, so that this machine's clock may be wrong. */
-static tc_err read_session(const struct fetch *f, int64_t date_s, struct role_session *ret) {
+static tc_err read_session(const struct fetch *f, struct role_session *ret) {
     int64_t expiration_s = 0;
     const char *invalid =
         role__parse(f->provider.kind, tc_buf_slice(&f->response), &ret->key, &expiration_s);
@@ -93,6 +83,7 @@ static tc_err read_session(const struct fetch *f, int64_t date_s, struct role_se
                       f->provider.host, invalid);
         return TC_EUNAVAILABLE;
     }
+    int64_t date_s = http_parse_date(http_exchange_response_header(&f->http, "Date"));
     if (date_s < 0)
         date_s = (int64_t)(tc_wall_ms(tc_clock_wall(f->credentials->clock)) / 1000);
     if (expiration_s <= date_s) {
@@ -106,17 +97,18 @@ static tc_err read_session(const struct fetch *f, int64_t date_s, struct role_se
 
 static tc_err exchange_token(struct fetch *f, struct role_session *ret) {
     TC_TRY(read_token(f));
-    const struct objstore_http_result result = send_request(f);
-    if (result.status == HTTP_OK)
-        return read_session(f, result.date_s, ret);
-    if (result.status == 0) {
+    send_request(f);
+    const long status = f->http.result.status;
+    if (status == HTTP_OK)
+        return read_session(f, ret);
+    if (status == 0) {
         tc_buf_printf(f->why, "%s is unreachable", f->provider.host);
-        objstore_http_quote(f->why, tc_slice_str(result.error));
+        objstore_http_quote(f->why, tc_slice_str(f->http.result.detail));
         return TC_EUNAVAILABLE;
     }
-    tc_buf_printf(f->why, "%s returned status %ld", f->provider.host, result.status);
+    tc_buf_printf(f->why, "%s returned status %ld", f->provider.host, status);
     role__explain(f->provider.kind, tc_buf_slice(&f->response), tc_buf_slice(&f->token), f->why);
-    if (result.status != HTTP_UNAUTHORIZED && result.status != HTTP_FORBIDDEN)
+    if (status != HTTP_UNAUTHORIZED && status != HTTP_FORBIDDEN)
         return TC_EUNAVAILABLE;
     tc_buf_append_str(f->why, "; check the token and the role's trust policy");
     return TC_EAUTH;
@@ -130,6 +122,7 @@ tc_err role__fetch(const struct objstore_credentials *c, struct role_session *re
                   f.provider.kind == ROLE_WEB_IDENTITY ? "web identity" : "container",
                   problem ? problem : "");
     const tc_err err = problem ? TC_EAUTH : exchange_token(&f, ret);
+    http_exchange_close(&f.http);
     crypto_wipe_buf(&f.token);
     crypto_wipe_buf(&f.response);
     return err;

@@ -1,10 +1,10 @@
 /* Derives the provider of a role's key from the environment, and checks its address. */
 #include "objstore/role.h"
 
-#include "base/assert.h"
+#include "http/client/url.h"
 
 #include <arpa/inet.h>
-#include <curl/curl.h>
+#include <stdio.h>
 #include <strings.h>
 
 #define RELATIVE_URI   "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"
@@ -29,20 +29,11 @@ static bool uses_tls(const struct role_provider *p) {
     return strncasecmp(p->url, "https://", 8) == 0;
 }
 
-/* libcurl parses the URL, so that the host that is checked is the one that it connects to. */
 static bool set_url(struct role_provider *p, const char *start, const char *rest) {
     if ((size_t)snprintf(p->url, sizeof p->url, "%s%s", start, rest) >= sizeof p->url ||
         (!uses_tls(p) && strncasecmp(p->url, "http://", 7) != 0))
         return false;
-    CURLU *parsed = curl_url();
-    char *host = NULL;
-    TC_ASSERT(parsed != NULL);
-    const bool valid = curl_url_set(parsed, CURLUPART_URL, p->url, 0) == CURLUE_OK &&
-                       curl_url_get(parsed, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
-                       (size_t)snprintf(p->host, sizeof p->host, "%s", host) < sizeof p->host;
-    curl_free(host);
-    curl_url_cleanup(parsed);
-    return valid;
+    return http_url_host(p->url, p->host, sizeof p->host);
 }
 
 static const char *find_sts(const struct objstore_credentials *c, struct role_provider *p) {

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -226,7 +225,7 @@ bool s3__key_ok(const struct objstore_s3 *s, const char *key) {
 
 static void free_store(struct objstore *o) {
     struct objstore_s3 *s = s3__self(o);
-    curl_easy_cleanup(s->curl);
+    http_exchange_close(&s->http);
     sigv4_free(s->sigv4);
     objstore_credentials_wipe(&s->credentials);
     free(s);
@@ -321,11 +320,6 @@ tc_err objstore_s3_new(const struct objstore_s3_config *config, struct objstore 
         return TC_EINVAL;
     }
     s->sigv4 = sigv4_new();
-    s->curl = curl_easy_init();
-    if (s->curl == NULL) {
-        free_store(&s->store);
-        return TC_ENOMEM;
-    }
     *ret_store = &s->store;
     return TC_OK;
 }

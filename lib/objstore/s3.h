@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/prng.h"
+#include "http/client/exchange.h"
 #include "http/sigv4/sigv4.h"
 #include "objstore/credentials.h"
 #include "objstore/objstore.h"
@@ -55,15 +56,13 @@ struct s3_response {
     char bucket_region[S3_CODE_BYTES];
     char encryption[S3_CODE_BYTES]; /* the server-side encryption that was applied; may be empty */
     struct tc_buf body;
-    size_t body_bytes_max;
-    bool too_long;
     int64_t date_s; /* the server's clock; negative if the response has no date */
 };
 
 struct objstore_s3 {
     struct objstore store;
     struct sigv4 *sigv4;
-    void *curl;
+    struct http_exchange http;
     struct tc_clock *clock;
     int64_t ahead_s; /* how far the server's clock is ahead; set after it rejected a signature */
     struct tc_prng prng;

@@ -1,2 +1,1 @@
-find_package(CURL REQUIRED)
-tc_daemon(tercet-canary LINK availability_reporter daemon daemon_rpc apiclient core_json sigv4 CURL::libcurl base)
+tc_daemon(tercet-canary LINK availability_reporter daemon daemon_rpc apiclient core_json sigv4 http_client base)

@@ -1,10 +1,10 @@
 #include "daemon/daemon.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "http/client/exchange.h"
 #include "metrics.h"
 #include "options.h"
 #include "shell_probe.h"
 
-#include <curl/curl.h>
 #include <inttypes.h>
 
 struct canary {
@@ -88,7 +88,7 @@ static tc_err start_rpc(struct canary *c) {
 }
 
 static tc_err run_canary(struct canary *c) {
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    http_client_init();
     tc_err err = start_rpc(c);
     if (err == TC_OK)
         err = start_probes(c);
@@ -130,7 +130,7 @@ int main(int argc, char **argv) {
     stop_probes(&c);
     availability_reporter_stop(c.availability);
     daemon_rpc_stop(&c.rpc);
-    curl_global_cleanup();
+    http_client_deinit();
     code = daemon_teardown(&c.daemon);
     return err == TC_OK ? code : 1;
 }

@@ -216,11 +216,10 @@ tc_err probe_start(struct probe *p, const struct probe_config *config) {
     tc_arena_init(&p->arena, ARENA_BYTES_MAX);
     pthread_mutex_init(&p->lock, NULL);
     p->settled_ns = UINT64_MAX;
-    tc_err err = request_open(p);
+    request_open(p);
     struct daemon_worker_config worker = {
         .name = "probe", .count_max = 1, .run = run_probe, .user = p};
-    if (err == TC_OK)
-        err = daemon_worker_start(&worker, &p->worker);
+    const tc_err err = daemon_worker_start(&worker, &p->worker);
     if (err != TC_OK)
         probe_stop(p);
     return err;

@@ -71,7 +71,7 @@ struct probe {
     struct probe_state state;
 };
 
-/* Start probing. curl_global_init must have been called. Errors: TC_ENOMEM. */
+/* Start probing. http_client_init must have been called. Errors: TC_ENOMEM. */
 TC_MUST_USE tc_err probe_start(struct probe *p, const struct probe_config *config);
 /* Stop probing. Waits up to timeout_ms for the request in flight. */
 void probe_stop(struct probe *p);

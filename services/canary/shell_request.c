@@ -5,7 +5,6 @@
 #include "http/sigv4/sigv4.h"
 
 #include <ctype.h>
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -14,21 +13,20 @@ enum {
     JSON_DEPTH = 16,
 };
 
-tc_err request_open(struct probe *p) {
+void request_open(struct probe *p) {
     const struct canary_options *o = p->config.options;
     snprintf(p->url, sizeof p->url, "%s://%s/", o->https ? "https" : "http", p->config.router);
-    p->connection = (struct client_connection){.target = {.endpoint = p->url,
-                                                          .region = o->region,
-                                                          .means_endpoint = true,
-                                                          .ca = o->https_ca[0] ? o->https_ca : NULL,
-                                                          .key_id = o->access_key,
-                                                          .secret = o->secret_key},
-                                               .response = &p->answer,
-                                               .response_bytes_max = REQUEST_ANSWER_BYTES_MAX,
-                                               .timeout_ms = o->timeout_ms};
-    TC_TRY(client_connection_open(&p->connection));
-    curl_easy_setopt(p->connection.curl, CURLOPT_PROXY, "");
-    return TC_OK;
+    p->connection = (struct client_connection){
+        .target = {.endpoint = p->url,
+                   .region = o->region,
+                   .means_endpoint = true,
+                   .ca = o->https_ca[0] ? o->https_ca : NULL,
+                   .key_id = o->access_key,
+                   .secret = o->secret_key},
+        .http.request = {.response = &p->answer,
+                         .response_bytes_max = REQUEST_ANSWER_BYTES_MAX,
+                         .timeout_ms = o->timeout_ms},
+    };
 }
 
 void request_close(struct probe *p) {
@@ -57,16 +55,17 @@ static void read_error(const struct probe *p, struct request_result *r) {
     set_text(r, tc_slice_str(fault.text));
 }
 
-static void classify_result(struct probe *p, CURLcode code, struct request_result *r) {
-    curl_easy_getinfo(p->connection.curl, CURLINFO_RESPONSE_CODE, &r->http_status);
-    if (code == CURLE_OPERATION_TIMEDOUT)
+static void classify_result(struct probe *p, const struct http_result *http,
+                            struct request_result *r) {
+    r->http_status = http->head_status;
+    if (http->err == TC_ETIMEOUT)
         snprintf(r->outcome, sizeof r->outcome, "timeout");
-    else if (code != CURLE_OK)
+    else if (http->err != TC_OK)
         snprintf(r->outcome, sizeof r->outcome, "unreachable");
     else if (r->http_status != 200)
         read_error(p, r);
-    if (code != CURLE_OK)
-        set_text(r, tc_slice_str(curl_easy_strerror(code)));
+    if (http->err != TC_OK)
+        set_text(r, tc_slice_str(http->problem));
 }
 
 static struct request_result send_once(struct probe *p, const char *operation) {
@@ -78,20 +77,18 @@ static struct request_result send_once(struct probe *p, const char *operation) {
         return r;
     }
     uint64_t start_ns = daemon_now_ns();
-    CURLcode code = curl_easy_perform(p->connection.curl);
+    const struct http_result *http = http_exchange_run(&p->connection.http);
     r.took_ns = daemon_now_ns() - start_ns;
-    classify_result(p, code, &r);
+    classify_result(p, http, &r);
     return r;
 }
 
 /* Sign with the router's clock from here on. Returns false if the request was rejected for
  * another reason than its time. */
 static bool follow_clock(struct probe *p, const struct request_result *r) {
-    struct curl_header *date = NULL;
-    if (strcmp(r->outcome, "InvalidSignatureException") != 0 ||
-        curl_easy_header(p->connection.curl, "Date", 0, CURLH_HEADER, -1, &date) != CURLHE_OK)
+    if (strcmp(r->outcome, "InvalidSignatureException") != 0)
         return false;
-    int64_t theirs_s = (int64_t)curl_getdate(date->value, NULL);
+    int64_t theirs_s = http_parse_date(http_exchange_response_header(&p->connection.http, "Date"));
     int64_t ahead_s = theirs_s - (int64_t)time(NULL);
     if (theirs_s < 0 || llabs(ahead_s - p->ahead_s) < SIGV4_RESIGN_SKEW_S)
         return false;

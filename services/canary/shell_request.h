@@ -16,7 +16,7 @@ struct request_result {
     uint64_t took_ns;
 };
 
-TC_MUST_USE tc_err request_open(struct probe *p);
+void request_open(struct probe *p);
 void request_close(struct probe *p);
 /* Send p->body, and store the response body in p->answer. `operation` must be a string literal. */
 struct request_result request_send(struct probe *p, const char *operation);

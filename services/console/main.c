@@ -3,10 +3,10 @@
 #include "daemon/listen.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "guard/origin.h"
+#include "http/client/exchange.h"
 #include "http/server/http_peer.h"
 #include "server/server.h"
 
-#include <curl/curl.h>
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -173,10 +173,10 @@ int main(int argc, char **argv) {
     int code = 0;
     if (!daemon_setup(&c.daemon, &spec, argc, argv, &code))
         return code;
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    http_client_init();
     tc_err err = run_console(&c);
     daemon_rpc_stop(&c.rpc);
-    curl_global_cleanup();
+    http_client_deinit();
     code = daemon_teardown(&c.daemon);
     return err == TC_OK ? code : 1;
 }

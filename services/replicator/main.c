@@ -1,8 +1,7 @@
 #include "daemon/daemon.h"
+#include "http/client/exchange.h"
 #include "schema/members.h"
 #include "shell.h"
-
-#include <curl/curl.h>
 
 static bool is_region_name(const char *name) {
     const size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
@@ -43,7 +42,7 @@ static tc_err check_options(void *shell, struct tc_buf *ret_problem) {
 
 static int run_replicator(struct shell *s, struct daemon_rpc *rpc) {
     struct daemon *d = s->daemon;
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    http_client_init();
     shell_init(s);
     tc_err err = shell_start(s, rpc);
     if (err == TC_OK && (err = daemon_serve(d)) == TC_OK)
@@ -53,7 +52,7 @@ static int run_replicator(struct shell *s, struct daemon_rpc *rpc) {
     daemon_rpc_stop(rpc);
     daemon_serve_end(d);
     shell_deinit(s);
-    curl_global_cleanup();
+    http_client_deinit();
     return err == TC_OK ? 0 : 1;
 }
 

@@ -1,9 +1,8 @@
 #include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/root_key/root_key.h"
+#include "http/client/exchange.h"
 #include "shell.h"
-
-#include <curl/curl.h>
 
 struct streams {
     struct daemon daemon;
@@ -52,7 +51,7 @@ static tc_err start_streams(struct streams *s) {
 
 static int run_streams(struct streams *s) {
     struct daemon *d = &s->daemon;
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    http_client_init();
     daemon_archive_init(&s->archive, s->shell.options.archive, s->root_key.root);
     shell_init(&s->shell, d, &s->archive);
     tc_err err = start_streams(s);
@@ -64,7 +63,7 @@ static int run_streams(struct streams *s) {
     daemon_serve_end(d);
     shell_deinit(&s->shell);
     daemon_archive_deinit(&s->archive);
-    curl_global_cleanup();
+    http_client_deinit();
     return err == TC_OK ? 0 : 1;
 }
 

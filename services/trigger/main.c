@@ -1,5 +1,6 @@
 #include "daemon/daemon.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "http/client/exchange.h"
 #include "shell_api.h"
 #include "shell_planner.h"
 
@@ -60,7 +61,7 @@ int main(int argc, char **argv) {
     int code = 0;
     if (!daemon_setup(&t.daemon, &spec, argc, argv, &code))
         return code;
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    http_client_init();
     tc_err err = start_trigger_daemon(&t);
     if (err == TC_OK && (err = daemon_serve(&t.daemon)) == TC_OK)
         daemon_wait(&t.daemon);
@@ -68,7 +69,7 @@ int main(int argc, char **argv) {
     daemon_serve_end(&t.daemon);
     planner_stop(t.planner);
     daemon_rpc_stop(&t.rpc);
-    curl_global_cleanup();
+    http_client_deinit();
     code = daemon_teardown(&t.daemon);
     return err == TC_OK ? code : 1;
 }

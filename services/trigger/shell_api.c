@@ -3,6 +3,8 @@
 #include "base/minmax.h"
 #include "http/sigv4/key_list.h"
 
+#include <stdio.h>
+
 enum {
     RESPONSE_BYTES_MAX = 32 << 20, /* JSON can be many times larger than the items in it */
     READ_TIMEOUT_MS = 30000,
@@ -63,23 +65,22 @@ void api_start(struct context *c, struct http *h, struct api_call *call, const c
      * before the leases run out. */
     bool is_read =
         strcmp(operation, "GetRecords") == 0 || strcmp(operation, "GetShardIterator") == 0;
-    const struct client_connection settings = {.target = {.endpoint = url,
-                                                          .region = o->region,
-                                                          .means_endpoint = true,
-                                                          .ca = o->https_ca[0] ? o->https_ca : NULL,
-                                                          .key_id = key.id,
-                                                          .secret = key.secret},
-                                               .response_bytes_max = RESPONSE_BYTES_MAX,
-                                               .timeout_ms = is_read ? READ_TIMEOUT_MS
-                                                                     : o->shard_lease_ms / 3};
     struct client_connection *connection = &call->http.connection;
-    http_open(&call->http, settings);
-    curl_easy_setopt(connection->curl, CURLOPT_PROXY, "");
+    connection->target = (struct client_target){.endpoint = url,
+                                                .region = o->region,
+                                                .means_endpoint = true,
+                                                .ca = o->https_ca[0] ? o->https_ca : NULL,
+                                                .key_id = key.id,
+                                                .secret = key.secret};
+    connection->http.request.response_bytes_max = RESPONSE_BYTES_MAX;
+    connection->http.request.timeout_ms = is_read ? READ_TIMEOUT_MS : o->shard_lease_ms / 3;
     /* The router rejects a request that could not be signed, and api_result logs that. */
     TC_IGNORE(client_connection_prepare(connection, h->signer, operation,
                                         tc_buf_slice(&call->http.body), posix_wall_ms() / 1000));
-    connection->target = (struct client_target){0}; /* it pointed to local variables */
     http_start(h, &call->http);
+    /* These pointed to local variables. */
+    connection->target = (struct client_target){0};
+    connection->http.request.url = NULL;
 }
 
 tc_err api_result(struct context *c, const struct api_call *call) {

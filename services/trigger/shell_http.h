@@ -4,21 +4,17 @@
 
 #include "http/apiclient/connection.h"
 
-#include <curl/curl.h>
-
 struct http {
-    CURLM *multi;
+    struct http_driver *driver;
     struct sigv4 *signer;
 };
 
-/* Zero the struct, fill `body`, and call http_open and then http_start. It must not move until
+/* Zero the struct, fill `body`, set up `connection` and call http_start. It must not move until
  * http_reset. */
 struct http_call {
     struct tc_buf body, response;
     struct client_connection connection;
-    struct curl_slist *headers;
     bool done;
-    CURLcode code;
     long status; /* 0 unless a complete response arrived */
 };
 
@@ -29,10 +25,9 @@ void http_poll(struct http *h, uint64_t wait_ms);
 /* End the current or next wait. Any thread may call this. */
 void http_wake(struct http *h);
 
-/* `settings` holds the fields that a caller of client_connection_open sets, except `response`. */
-void http_open(struct http_call *call, struct client_connection settings);
 /* For requests that do not use client_connection_prepare. */
 void http_add_header(struct http_call *call, const char *name, const char *value);
+/* Send `body`, and receive into `response`. */
 void http_start(struct http *h, struct http_call *call);
 /* Abandon the request if it is in flight, free its memory and zero the struct. */
 void http_reset(struct http *h, struct http_call *call);

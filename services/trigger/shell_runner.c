@@ -5,6 +5,7 @@
 #include "proto/bytes.h"
 #include "shell_job.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {

@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <openssl/hmac.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define KINESIS_CONTENT_TYPE "application/x-amz-json-1.1"
@@ -16,14 +17,14 @@ enum {
 };
 
 static void open_call(struct http_call *call, const Tercet__Pb__TriggerRecord *d, const char *url) {
-    http_open(call, (struct client_connection){.target.endpoint = url,
-                                               .response_bytes_max = RESPONSE_BYTES_MAX,
-                                               .timeout_ms = d->timeout_ms});
-    if (d->ca_pem[0]) {
-        struct curl_blob ca = {d->ca_pem, strlen(d->ca_pem), CURL_BLOB_COPY};
-        curl_easy_setopt(call->connection.curl, CURLOPT_CAINFO_BLOB, &ca);
-        curl_easy_setopt(call->connection.curl, CURLOPT_CAPATH, NULL);
-    }
+    call->connection.http.request = (struct http_outgoing){
+        .method = "POST",
+        .url = url,
+        .response_bytes_max = RESPONSE_BYTES_MAX,
+        .timeout_ms = d->timeout_ms,
+        .trust = {.ca_pem = d->ca_pem, .is_exclusive = true},
+        .uses_proxy = true,
+    };
     http_add_header(call, "User-Agent", "tercet-trigger");
     http_add_header(call, "Expect", ""); /* do not wait for "100 Continue" */
 }
@@ -119,10 +120,9 @@ bool sink_get_role_key(struct archive_key *ret_key, struct http_problem *ret_pro
 }
 
 static struct sink_outcome failed_request(const struct http_call *call) {
-    curl_off_t sent = 0;
-    curl_easy_getinfo(call->connection.curl, CURLINFO_SIZE_UPLOAD_T, &sent);
+    const bool was_sent = call->connection.http.result.began_body;
     struct sink_outcome o = {.problem = http_problem(call)};
-    if ((call->status == 0 && sent == 0) || call->status == 429 || call->status == 503)
+    if ((call->status == 0 && !was_sent) || call->status == 429 || call->status == 503)
         o.records.cause = TRIGGER_CAUSE_RECEIVER;
     if (call->status == 413)
         o.records.cause = TRIGGER_CAUSE_SIZE;
@@ -130,11 +130,9 @@ static struct sink_outcome failed_request(const struct http_call *call) {
 }
 
 struct sink_outcome sink_webhook_outcome(const struct http_call *call, struct trigger_batch batch) {
-    struct curl_header *header;
     if (call->status / 100 != 2)
         return failed_request(call);
-    if (curl_easy_header(call->connection.curl, "X-Amz-Function-Error", 0, CURLH_HEADER, -1,
-                         &header) == CURLHE_OK)
+    if (http_exchange_response_header(&call->connection.http, "X-Amz-Function-Error"))
         return (struct sink_outcome){.problem = {"the response has X-Amz-Function-Error"}};
     return (struct sink_outcome){
         .records.acknowledged = trigger_webhook_acknowledged(tc_buf_slice(&call->response), batch),

@@ -7,6 +7,8 @@
 #include "stream/trigger/plan.h"
 #include "stream/trigger/secrets.h"
 
+#include <stdio.h>
+
 enum {
     RING_RETRY_MS = 15000, /* a key service that hangs delays the planner */
 };

@@ -4,7 +4,7 @@
 #include "core/json/json.h"
 #include "objstore/http_call.h"
 
-#include <curl/curl.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -38,9 +38,7 @@ struct rootkey__call rootkey__call_begin(const struct crypto_root_key *k, struct
 }
 
 void rootkey__call_end(struct rootkey__call *c) {
-    for (struct curl_slist *h = c->headers; h; h = h->next)
-        crypto_wipe(h->data, strlen(h->data));
-    curl_slist_free_all(c->headers);
+    http_exchange_close(&c->http);
     crypto_wipe_buf(&c->request);
     crypto_wipe_buf(&c->response);
     tc_arena_deinit(&c->arena);
@@ -52,27 +50,19 @@ tc_err rootkey__call_header(struct rootkey__call *c, struct tc_slice name, struc
                       TC_SLICE_ARGS(name));
         return TC_EUNAVAILABLE;
     }
-    struct tc_buf line = {0};
-    tc_buf_printf(&line, "%.*s: %.*s%c", TC_SLICE_ARGS(name), TC_SLICE_ARGS(value), 0);
-    c->headers = curl_slist_append(c->headers, (const char *)line.data);
-    TC_ASSERT(c->headers != NULL);
-    crypto_wipe_buf(&line);
+    http_exchange_add_header(&c->http, name, value);
     return TC_OK;
 }
 
 tc_err rootkey__call_post(struct rootkey__call *c, const char *path) {
     char url[3 * ROOTKEY_PART_BYTES];
     snprintf(url, sizeof url, "%s%s", c->url->endpoint, path);
-    const struct objstore_http_request request = {.url = url,
-                                                  .ca_file = c->url->ca,
-                                                  .headers = c->headers,
-                                                  .body = tc_buf_slice(&c->request)};
-    const struct objstore_http_result result = objstore_http_call(&request, &c->response);
-    c->status = result.status;
+    objstore_http_call(&c->http, url, c->url->ca, tc_buf_slice(&c->request), &c->response);
+    c->status = c->http.result.status;
     if (c->status != 0)
         return TC_OK;
     tc_buf_printf(c->why, "the key service at %s is unreachable", c->url->endpoint);
-    objstore_http_quote(c->why, tc_slice_str(result.error));
+    objstore_http_quote(c->why, tc_slice_str(c->http.result.detail));
     return TC_EUNAVAILABLE;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/arena.h"
 #include "daemon/key_providers/rootkey_private.h"
+#include "http/client/exchange.h"
 
 enum {
     ROOTKEY__HTTP_OK = 200,
@@ -21,7 +22,7 @@ const struct rootkey_url *rootkey__service_url(const struct crypto_root_key *k);
 struct rootkey__call {
     const struct rootkey_url *url;
     struct tc_buf *why; /* receives the reason for a failure */
-    struct curl_slist *headers;
+    struct http_exchange http;
     struct tc_buf request;
     struct tc_buf response;
     long status;

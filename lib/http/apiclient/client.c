@@ -4,7 +4,6 @@
 #include "env/posix/posix.h"
 #include "http/sigv4/sigv4.h"
 
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -12,7 +11,7 @@
 enum {
     RESPONSE_BYTES_MAX = 64 << 20,
     TIMEOUT_MS = 60000,
-    CONNECT_S = 5,
+    CONNECT_TIMEOUT_MS = 5000,
     BACKOFF_MS = 25,
     BACKOFF_DOUBLINGS = 7,
 };
@@ -20,7 +19,7 @@ enum {
 struct client {
     struct client_target target;
     struct sigv4 *signer;
-    CURLM *multi;
+    struct http_driver *driver;
     struct client_call *waiting; /* calls that are delayed or wait for a retry */
     struct tc_prng prng;
 };
@@ -36,35 +35,31 @@ static bool may_send(const struct client_call *call) {
 }
 
 /* This also sees the attempt that libcurl adds on its own when a reused connection breaks. */
-static int before_attempt(void *user, char *peer, char *local, int peer_port, int local_port) {
+static bool begin_attempt(void *user) {
     struct client_call *call = user;
-    (void)peer, (void)local, (void)peer_port, (void)local_port;
     if (!may_send(call))
-        return CURL_PREREQFUNC_ABORT;
+        return false;
     call->attempts_not_rejected++;
-    return CURL_PREREQFUNC_OK;
+    return true;
 }
 
-static void open_call(const struct client *c, struct client_call *call) {
-    call->connection = (struct client_connection){.target = c->target,
-                                                  .response = &call->response,
-                                                  .response_bytes_max = RESPONSE_BYTES_MAX,
-                                                  .timeout_ms = TIMEOUT_MS};
-    tc_err err = client_connection_open(&call->connection);
-    TC_ASSERT(err == TC_OK);
-    curl_easy_setopt(call->connection.curl, CURLOPT_PRIVATE, call);
-    curl_easy_setopt(call->connection.curl, CURLOPT_CONNECTTIMEOUT, (long)CONNECT_S);
-    curl_easy_setopt(call->connection.curl, CURLOPT_PREREQFUNCTION, before_attempt);
-    curl_easy_setopt(call->connection.curl, CURLOPT_PREREQDATA, call);
-}
+static void finish_call(void *user);
 
 static void start_call(struct client *c, struct client_call *call) {
-    if (!call->connection.curl)
-        open_call(c, call);
+    call->client = c;
+    call->connection.target = c->target;
+    call->connection.http.request = (struct http_outgoing){.response = &call->response,
+                                                           .response_bytes_max = RESPONSE_BYTES_MAX,
+                                                           .timeout_ms = TIMEOUT_MS,
+                                                           .connect_timeout_ms = CONNECT_TIMEOUT_MS,
+                                                           .uses_proxy = true,
+                                                           .may_send = begin_attempt,
+                                                           .on_done = finish_call,
+                                                           .user = call};
     /* The server rejects a request that could not be signed, and the caller sees that error. */
     TC_IGNORE(client_connection_prepare(&call->connection, c->signer, call->operation,
                                         tc_buf_slice(&call->body), (uint64_t)time(NULL)));
-    curl_multi_add_handle(c->multi, call->connection.curl);
+    http_driver_start(c->driver, &call->connection.http);
 }
 
 /* ---- responses */
@@ -77,14 +72,12 @@ struct client_fault client_fault(const struct client_call *call) {
 }
 
 /* Return true if the failure is transient. */
-static bool is_retryable(const struct client_call *call, CURLcode code) {
+static bool is_retryable(const struct client_call *call, tc_err err) {
     static const char *const NAMES[] = {"ProvisionedThroughputExceededException",
                                         "ThrottlingException", "RequestLimitExceeded",
                                         "TransactionInProgressException", "LimitExceededException"};
-    if (code != CURLE_OK)
-        return code != CURLE_PEER_FAILED_VERIFICATION && code != CURLE_URL_MALFORMAT &&
-               code != CURLE_UNSUPPORTED_PROTOCOL && code != CURLE_SSL_CACERT_BADFILE &&
-               code != CURLE_WRITE_ERROR;
+    if (err != TC_OK)
+        return err != TC_EAUTH && err != TC_EINVAL && err != TC_ELIMIT;
     if (call->status >= 500 || call->status == 429)
         return true;
     if (call->status != 400)
@@ -102,26 +95,23 @@ static void delay_call(struct client *c, struct client_call *call, uint64_t dela
     c->waiting = call;
 }
 
-static void finish_call(struct client *c, const CURLMsg *m) {
-    struct client_call *call = NULL;
-    const CURLcode code =
-        m->data.result == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : m->data.result;
-    curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &call);
-    curl_easy_getinfo(m->easy_handle, CURLINFO_RESPONSE_CODE, &call->status);
-    curl_multi_remove_handle(c->multi, call->connection.curl);
+static void finish_call(void *user) {
+    struct client_call *call = user;
+    struct client *c = call->client;
+    const struct http_result *result = &call->connection.http.result;
+    call->status = result->status;
     const uint64_t patience = call->patience_ms ? call->patience_ms : CLIENT_PATIENCE_MS;
-    if (code == CURLE_OK && call->status / 100 == 4)
+    if (call->status / 100 == 4)
         call->attempts_not_rejected--;
-    if (may_send(call) && is_retryable(call, code) && now_ms() - call->began_ms < patience) {
+    if (may_send(call) && is_retryable(call, result->err) && now_ms() - call->began_ms < patience) {
         unsigned doublings = call->tries < BACKOFF_DOUBLINGS ? call->tries : BACKOFF_DOUBLINGS;
         call->tries++;
         delay_call(c, call, 1 + tc_prng_below(&c->prng, (uint64_t)BACKOFF_MS << doublings));
         return;
     }
-    if (code != CURLE_OK) {
-        call->status = 0;
+    if (result->err != TC_OK) {
         tc_buf_clear(&call->response);
-        tc_buf_append_str(&call->response, curl_easy_strerror(code));
+        tc_buf_append_str(&call->response, result->problem);
     }
     call->done(call);
 }
@@ -155,17 +145,8 @@ static int start_waiting(struct client *c, int wait_ms) {
 }
 
 void client_poll(struct client *c, int wait_ms) {
-    int running = 0, left = 0;
-    bool any = false;
     wait_ms = start_waiting(c, wait_ms);
-    curl_multi_perform(c->multi, &running);
-    for (CURLMsg *m; (m = curl_multi_info_read(c->multi, &left)) != NULL;)
-        if (m->msg == CURLMSG_DONE) {
-            finish_call(c, m);
-            any = true;
-        }
-    if (!any && wait_ms > 0)
-        curl_multi_poll(c->multi, NULL, 0, wait_ms, NULL);
+    http_driver_poll(c->driver, wait_ms > 0 ? (uint64_t)wait_ms : 0);
 }
 
 static void set_done_flag(struct client_call *call) {
@@ -184,10 +165,10 @@ void client_send_and_wait(struct client *c, struct client_call *call) {
 struct client *client_new(const struct client_target *t, uint32_t connections) {
     struct client *c = calloc(1, sizeof *c);
     TC_ASSERT(c != NULL);
-    *c = (struct client){
-        .target = *t, .signer = sigv4_new(), .multi = curl_multi_init(), .prng = tc_prng(now_ms())};
-    TC_ASSERT(c->multi != NULL);
-    curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS, (long)connections);
+    *c = (struct client){.target = *t,
+                         .signer = sigv4_new(),
+                         .driver = http_driver_new(connections),
+                         .prng = tc_prng(now_ms())};
     return c;
 }
 
@@ -196,7 +177,7 @@ const char *client_endpoint(const struct client *c) {
 }
 
 void client_free(struct client *c) {
-    curl_multi_cleanup(c->multi);
+    http_driver_free(c->driver);
     sigv4_free(c->signer);
     free(c);
 }
@@ -207,8 +188,7 @@ void client_call_deinit(struct client *c, struct client_call *call) {
             *at = call->next;
             break;
         }
-    if (call->connection.curl)
-        curl_multi_remove_handle(c->multi, call->connection.curl);
+    http_driver_cancel(c->driver, &call->connection.http);
     client_connection_close(&call->connection);
     tc_buf_deinit(&call->body);
     tc_buf_deinit(&call->response);

@@ -27,6 +27,7 @@ struct client_call {
     struct tc_buf response;
     unsigned attempts_not_rejected; /* were sent and got no 4xx status, so may have taken effect */
     /* private */
+    struct client *client;
     struct client_connection connection;
     uint64_t began_ms, due_ms;
     unsigned tries;

@@ -4,7 +4,6 @@
 #include "core/json/json.h"
 #include "http/sigv4/sigv4.h"
 
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -15,45 +14,13 @@ enum {
     FAULT_DEPTH = 16,
 };
 
-static size_t append_response(char *data, size_t size, size_t count, void *user) {
-    struct client_connection *c = user;
-    if (c->response->len + size * count > c->response_bytes_max)
-        return 0;
-    tc_buf_append(c->response, data, size * count);
-    return size * count;
-}
-
-tc_err client_connection_open(struct client_connection *c) {
-    TC_ASSERT(c->curl == NULL);
-    c->curl = curl_easy_init();
-    if (c->curl == NULL)
-        return TC_ENOMEM;
-    curl_easy_setopt(c->curl, CURLOPT_URL, c->target.endpoint);
-    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, append_response);
-    curl_easy_setopt(c->curl, CURLOPT_WRITEDATA, c);
-    curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, (long)c->timeout_ms);
-    curl_easy_setopt(c->curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(c->curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    if (c->target.ca)
-        curl_easy_setopt(c->curl, CURLOPT_CAINFO, c->target.ca);
-    return TC_OK;
-}
-
 void client_connection_close(struct client_connection *c) {
-    if (c->curl)
-        curl_easy_cleanup(c->curl);
-    curl_slist_free_all(c->headers);
-    c->curl = c->headers = NULL;
+    http_exchange_close(&c->http);
 }
 
 void client_connection_add_header(struct client_connection *c, const char *name,
                                   struct tc_slice value) {
-    struct tc_buf line = {0};
-    tc_buf_printf(&line, "%s:%s%.*s", name, value.len ? " " : "", TC_SLICE_ARGS(value));
-    tc_buf_append_u8(&line, 0);
-    c->headers = curl_slist_append(c->headers, (const char *)line.data);
-    TC_ASSERT(c->headers != NULL);
-    tc_buf_deinit(&line);
+    http_exchange_add_header(&c->http, tc_slice_str(name), value);
 }
 
 static struct tc_slice host_of(const char *endpoint) {
@@ -84,7 +51,6 @@ tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *sign
 tc_err client_connection_prepare_request(struct client_connection *c, struct sigv4 *signer,
                                          const struct client_request *r, uint64_t now_s) {
     const struct client_target *t = &c->target;
-    const struct tc_slice body = r->body.len ? r->body : TC_SLICE_LIT(""); /* NULL reads stdin */
     const char *const fields[][2] = {
         {"Content-Type", r->target ? JSON_TYPE : FORM_TYPE},
         {"X-Amz-Target", r->target},
@@ -104,7 +70,7 @@ tc_err client_connection_prepare_request(struct client_connection *c, struct sig
                                           .path = TC_SLICE_LIT("/"),
                                           .headers = headers,
                                           .header_count = count,
-                                          .body = body};
+                                          .body = r->body};
     const struct sigv4_sign_params params = {
         .request = &request,
         .credentials = {tc_slice_str(t->key_id), tc_slice_str(t->secret)},
@@ -114,18 +80,17 @@ tc_err client_connection_prepare_request(struct client_connection *c, struct sig
     struct sigv4_signature signature = {0};
     tc_err err = sigv4_sign(signer, &params, &signature);
 
-    curl_slist_free_all(c->headers);
-    c->headers = NULL;
+    http_exchange_clear_headers(&c->http);
     for (size_t i = 0; i < count; i++)
-        client_connection_add_header(c, (const char *)headers[i].name.data, headers[i].value);
+        http_exchange_add_header(&c->http, headers[i].name, headers[i].value);
     client_connection_add_header(c, "X-Amz-Date", tc_slice_str(signature.amz_date));
     client_connection_add_header(c, "Authorization", tc_slice_str(signature.authorization));
     client_connection_add_header(c, "Expect",
                                  TC_SLICE_LIT("")); /* do not wait for "100 Continue" */
-    tc_buf_clear(c->response);
-    curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, c->headers);
-    curl_easy_setopt(c->curl, CURLOPT_POSTFIELDS, (const char *)body.data);
-    curl_easy_setopt(c->curl, CURLOPT_POSTFIELDSIZE, (long)body.len);
+    c->http.request.method = "POST";
+    c->http.request.url = t->endpoint;
+    c->http.request.body = r->body;
+    c->http.request.trust.ca_file = t->ca;
     return err;
 }
 

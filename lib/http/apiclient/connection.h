@@ -1,12 +1,13 @@
-/* Sends signed requests to a DynamoDB API on a libcurl handle, one at a time and without retries.
+/* Prepares signed requests to a DynamoDB API.
  *
- * The caller performs the request with curl_easy_perform or in a multi handle; client.h adds
- * concurrency and retries. Only one thread may use a connection. */
+ * The caller sends them with http_exchange_run or a driver; client.h adds concurrency and retries.
+ * Only one thread may use a connection. */
 #ifndef TC_HTTP_APICLIENT_CONNECTION_H
 #define TC_HTTP_APICLIENT_CONNECTION_H
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "http/client/exchange.h"
 
 #define CLIENT_EXPLAIN_PREFIX "TercetExplain."
 
@@ -30,22 +31,15 @@ struct client_target {
 /* Read the environment variables of the AWS tools. The defaults suit `tercet local up`. */
 void client_target_init(struct client_target *t);
 
-/* The caller sets the fields above `curl` and then calls client_connection_open. */
+/* The caller sets `target`, and all of http.request but the method, URL, body and CA file. */
 struct client_connection {
     struct client_target target;
-    struct tc_buf *response;   /* receives the body of each response */
-    size_t response_bytes_max; /* a longer response fails with CURLE_WRITE_ERROR */
-    uint64_t timeout_ms;
-    void *curl;    /* the CURL handle; the caller may set further options */
-    void *headers; /* private */
+    struct http_exchange http;
 };
 
-/* Open the connection. The struct must not move in memory while it is open. Errors: TC_ENOMEM */
-TC_MUST_USE tc_err client_connection_open(struct client_connection *c);
-/* Does nothing if c is not open. */
 void client_connection_close(struct client_connection *c);
-/* Sign a request as of the Unix time now_s, set it up on the libcurl handle, and clear the response
- * buffer. `body` must stay valid until the request ends.
+/* Complete c->http.request, and replace the headers with ones that are signed as of the Unix time
+ * now_s. `body` must stay valid until the request ends.
  *   Errors   those of sigv4_sign; the request is then set up without a signature */
 TC_MUST_USE tc_err client_connection_prepare(struct client_connection *c, struct sigv4 *signer,
                                              const char *operation, struct tc_slice body,

@@ -2,7 +2,9 @@
  * are not followed. */
 #include "iam/webid/webid_private.h"
 
-#include <curl/curl.h>
+#include "http/client/exchange.h"
+#include "http/client/url.h"
+
 #include <openssl/ssl.h>
 #include <strings.h>
 
@@ -18,36 +20,9 @@ struct fetch {
     struct webid_diag *diag;
 };
 
-/* Returns NULL if the URL is invalid. The caller frees the result with curl_free. */
-static char *url_part(const char *url, CURLUPart part) {
-    CURLU *parsed = curl_url();
-    char *text = NULL;
-    if (parsed && curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK)
-        (void)curl_url_get(parsed, part, &text, CURLU_DEFAULT_PORT);
-    curl_url_cleanup(parsed);
-    return text;
-}
-
-static bool have_same(CURLUPart part, const char *url, const char *other_url) {
-    char *a = url_part(url, part), *b = url_part(other_url, part);
-    const bool same = a && b && strcasecmp(a, b) == 0;
-    curl_free(a);
-    curl_free(b);
-    return same;
-}
-
 /* A discovery document may name any server, but the token goes only to the configured one. */
 static bool may_receive_token(const struct webid_source *source, const char *url) {
-    const char *configured = source->keys_url ? source->keys_url : source->issuer;
-    return have_same(CURLUPART_HOST, url, configured) && have_same(CURLUPART_PORT, url, configured);
-}
-
-static size_t receive(char *data, size_t size, size_t count, void *user) {
-    struct tc_buf *body = user;
-    if (size * count > WEBID__DOCUMENT_BYTES_MAX - body->len)
-        return 0;
-    tc_buf_append(body, data, size * count);
-    return size * count;
+    return http_url_same_server(url, source->keys_url ? source->keys_url : source->issuer);
 }
 
 static bool has_thumbprint(const X509 *certificate, const struct tc_buf *thumbprints) {
@@ -76,57 +51,37 @@ static int verify_chain(X509_STORE_CTX *context, void *thumbprints) {
     return X509_verify_cert(context) == 1;
 }
 
-static CURLcode trust_thumbprints(CURL *curl, void *tls, void *thumbprints) {
-    (void)curl;
-    SSL_CTX_set_cert_verify_callback(tls, verify_chain, thumbprints);
-    return CURLE_OK;
-}
-
-static void configure(CURL *curl, const struct fetch *f, const char *url) {
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "https");
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "tercet");
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)WEBID_FETCH_TIMEOUT_MS);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, f->body);
-    if (f->source->ca_file) {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, f->source->ca_file);
-        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    } else if (f->source->thumbprints.len > 0 && f->bearer_token == NULL) {
-        /* An IAM administrator does not get to choose who may receive the operator's token. */
-        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, trust_thumbprints);
-        curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, &f->source->thumbprints);
-    }
-    if (f->bearer_token && may_receive_token(f->source, url)) {
-        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, f->bearer_token);
-    }
+static void trust_thumbprints(void *ssl_ctx, void *thumbprints) {
+    SSL_CTX_set_cert_verify_callback(ssl_ctx, verify_chain, thumbprints);
 }
 
 /* Replace f->body with the document at `url`. */
 static tc_err get(const struct fetch *f, const char *url) {
-    CURL *curl = curl_easy_init();
-    if (curl == NULL)
-        return webid__problem(f->diag, "cannot fetch %s: out of memory", url);
-    char detail[CURL_ERROR_SIZE] = "";
-    long status = 0;
-    tc_buf_clear(f->body);
-    configure(curl, f, url);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail);
-    const CURLcode code = curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_cleanup(curl);
-    if (code == CURLE_WRITE_ERROR)
-        return webid__problem(f->diag, "%s has more than %d bytes", url, WEBID__DOCUMENT_BYTES_MAX);
-    if (code != CURLE_OK)
-        return webid__problem(f->diag, "cannot fetch %s: %s", url,
-                              *detail ? detail : curl_easy_strerror(code));
-    if (status == HTTP_OK)
-        return TC_OK;
     const bool withheld = f->bearer_token && !may_receive_token(f->source, url);
-    return webid__problem(f->diag, "%s returned HTTP status %ld%s", url, status,
+    struct http_exchange x = {
+        .request = {.method = "GET",
+                    .url = url,
+                    .response = f->body,
+                    .response_bytes_max = WEBID__DOCUMENT_BYTES_MAX,
+                    .timeout_ms = WEBID_FETCH_TIMEOUT_MS,
+                    .trust = {.ca_file = f->source->ca_file, .is_exclusive = true},
+                    .bearer_token = withheld ? NULL : f->bearer_token,
+                    .https_only = true}};
+    /* An IAM administrator does not get to choose who may receive the operator's token. */
+    if (f->source->ca_file == NULL && f->source->thumbprints.len > 0 && f->bearer_token == NULL) {
+        x.request.trust.configure_tls = trust_thumbprints;
+        x.request.user = (void *)&f->source->thumbprints;
+    }
+    http_exchange_add_header(&x, TC_SLICE_LIT("User-Agent"), TC_SLICE_LIT("tercet"));
+    const struct http_result *result = http_exchange_run(&x);
+    http_exchange_close(&x);
+    if (result->err == TC_ELIMIT)
+        return webid__problem(f->diag, "%s has more than %d bytes", url, WEBID__DOCUMENT_BYTES_MAX);
+    if (result->err != TC_OK)
+        return webid__problem(f->diag, "cannot fetch %s: %s", url, result->detail);
+    if (result->status == HTTP_OK)
+        return TC_OK;
+    return webid__problem(f->diag, "%s returned HTTP status %ld%s", url, result->status,
                           withheld ? "; set keys-url to send the bearer token to this server" : "");
 }
 

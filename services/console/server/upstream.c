@@ -3,7 +3,6 @@
 
 #include "env/posix/posix.h"
 
-#include <curl/curl.h>
 #include <stdio.h>
 
 enum {
@@ -16,18 +15,11 @@ enum {
 
 struct attempt {
     const char *router;
-    long patience_ms;
-    CURLcode code;
+    uint64_t patience_ms;
+    const char *problem; /* NULL if the router has responded */
     long status;
-    long sent_bytes;
+    bool was_sent;
 };
-
-static int abort_if_stopping(void *user, curl_off_t to_read, curl_off_t read, curl_off_t to_send,
-                             curl_off_t sent) {
-    const struct server *s = user;
-    (void)to_read, (void)read, (void)to_send, (void)sent;
-    return s->is_stopping;
-}
 
 /* A router believes X-Forwarded-* only if the console is among its --trusted-proxies. */
 static void describe_browser(const struct job *j, struct client_connection *c) {
@@ -64,38 +56,32 @@ static tc_err prepare(struct job *j, const struct upstream_call *call, const str
         .explain_principal = explain_header(j, call, "x-amz-tercet-principal"),
         .explain_source_ip = explain_header(j, call, "x-amz-tercet-source-ip"),
     };
-    c->response = call->response;
-    c->response_bytes_max = RESPONSE_BYTES_MAX;
-    if (c->curl == NULL)
-        TC_TRY(client_connection_open(c));
+    c->http.request = (struct http_outgoing){
+        .response = call->response,
+        .response_bytes_max = RESPONSE_BYTES_MAX,
+        .timeout_ms = call->is_check ? a->patience_ms : REQUEST_MS,
+        .connect_timeout_ms = a->patience_ms,
+        .is_canceled = &j->server->is_stopping,
+        .own_connection = !call->is_check, /* a change must not be sent twice */
+    };
     TC_TRY(client_connection_prepare_request(c, j->worker->signer, &call->request,
                                              posix_wall_ms() / 1000));
     describe_browser(j, c);
-    curl_easy_setopt(c->curl, CURLOPT_URL, url);
-    curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(c->curl, CURLOPT_CONNECTTIMEOUT_MS, a->patience_ms);
-    curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, call->is_check ? a->patience_ms : REQUEST_MS);
-    /* libcurl sends a request again if a reused connection closes, which could repeat a change. */
-    curl_easy_setopt(c->curl, CURLOPT_FRESH_CONNECT, (long)!call->is_check);
-    curl_easy_setopt(c->curl, CURLOPT_FORBID_REUSE, (long)!call->is_check);
-    curl_easy_setopt(c->curl, CURLOPT_XFERINFOFUNCTION, abort_if_stopping);
-    curl_easy_setopt(c->curl, CURLOPT_XFERINFODATA, j->server);
-    curl_easy_setopt(c->curl, CURLOPT_NOPROGRESS, 0L);
     return TC_OK;
 }
 
 static void perform(struct job *j, const struct upstream_call *call, struct attempt *a) {
     if (prepare(j, call, a) != TC_OK) {
-        a->code = CURLE_FAILED_INIT;
+        a->problem = "Failed initialization";
         return;
     }
-    CURL *curl = j->worker->connection.curl;
-    a->code = curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &a->sent_bytes);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &a->status);
-    if (a->code == CURLE_OK && (a->status < 200 || a->status > 599))
-        a->code = CURLE_WEIRD_SERVER_REPLY;
-    if (a->code != CURLE_OK)
+    const struct http_result *result = http_exchange_run(&j->worker->connection.http);
+    a->problem = result->problem;
+    a->status = result->status;
+    a->was_sent = result->began_head;
+    if (a->problem == NULL && (a->status < 200 || a->status > 599))
+        a->problem = "Weird server reply";
+    if (a->problem)
         daemon_metric_add_in(j->server->config.metrics->router_failures_total, a->router, NULL, 1);
 }
 
@@ -111,18 +97,17 @@ unsigned upstream_send(struct job *j, const struct upstream_call *call) {
         a = (struct attempt){.router = routers->items[index],
                              .patience_ms = i < routers->count ? FAILOVER_MS : LAST_ATTEMPT_MS};
         perform(j, call, &a);
-        if (a.code == CURLE_OK && a.status < 500) {
+        if (a.problem == NULL && a.status < 500) {
             s->router_index = index;
             break;
         }
         s->router_index = (index + 1) % routers->count;
-        may_retry = call->is_check || (a.code != CURLE_OK && a.sent_bytes == 0);
+        may_retry = call->is_check || (a.problem && !a.was_sent);
     }
-    if (a.code == CURLE_OK)
+    if (a.problem == NULL)
         return (unsigned)a.status;
     tc_buf_clear(call->response);
-    tc_buf_printf(call->response, "The router at %s did not respond: %s. %s", a.router,
-                  curl_easy_strerror(a.code),
+    tc_buf_printf(call->response, "The router at %s did not respond: %s. %s", a.router, a.problem,
                   may_retry ? "No other router is usable. Run `tercet status`, and check the "
                               "console's --routers, --https and --https-ca."
                             : "If the request was a change, it may have been applied.");

@@ -1,1 +1,1 @@
-tc_library(router_tracer LINK router_api tracing apiclient rpc daemon proto base)
+tc_library(router_tracer LINK router_api tracing http_client rpc daemon proto base)

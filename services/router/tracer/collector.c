@@ -1,11 +1,11 @@
 #include "router/tracer/collector.h"
 
 #include "base/assert.h"
-#include "http/apiclient/connection.h"
+#include "http/client/exchange.h"
+#include "http/client/url.h"
 #include "http/server/http_parser.h"
 #include "telemetry/tracing/otlp.h"
 
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -16,38 +16,13 @@ enum {
 };
 
 struct collector {
-    struct client_connection connection;
-    struct tc_buf response;
-    char *url;
-    struct curl_slist *headers;
+    struct http_exchange http;
+    struct tc_buf url, response;
 };
 
-static bool part_is(CURLU *url, CURLUPart part, const char *expected) {
-    char *text = NULL;
-    const bool same = curl_url_get(url, part, &text, 0) == CURLUE_OK && strcmp(text, expected) == 0;
-    curl_free(text);
-    return same;
-}
-
-/* A URL without a path gets the default path of OTLP. */
-static bool set_url(struct collector *c, const char *text) {
-    CURLU *url = curl_url();
-    bool ok = curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
-              (part_is(url, CURLUPART_SCHEME, "http") || part_is(url, CURLUPART_SCHEME, "https"));
-    if (ok && part_is(url, CURLUPART_PATH, "/"))
-        ok = curl_url_set(url, CURLUPART_PATH, "/v1/traces", 0) == CURLUE_OK;
-    ok = ok && curl_url_get(url, CURLUPART_URL, &c->url, 0) == CURLUE_OK;
-    curl_url_cleanup(url);
-    return ok;
-}
-
 static void add_header(struct collector *c, struct tc_slice line) {
-    struct tc_buf text = {0};
-    tc_buf_append_slice(&text, line);
-    tc_buf_append_u8(&text, 0);
-    c->headers = curl_slist_append(c->headers, (const char *)text.data);
-    TC_ASSERT(c->headers != NULL);
-    tc_buf_deinit(&text);
+    const struct tc_slice name = tc_slice_cut(&line, ':');
+    http_exchange_add_header(&c->http, name, http_trim_blanks(line));
 }
 
 /* Let the HTTP parser judge the line, as the only header of a request. */
@@ -97,16 +72,18 @@ static const char *load_headers(struct collector *c, const char *path) {
 }
 
 static const char *configure(struct collector *c, const struct collector_config *config) {
-    if (!set_url(c, config->url))
+    if (!http_url_complete(config->url, "/v1/traces", &c->url))
         return "--otlp-endpoint: must be an http or https URL, such as "
                "http://127.0.0.1:4318/v1/traces";
     if (config->ca_file[0] && access(config->ca_file, R_OK) != 0)
         return "--otlp-ca: cannot read the file; check its path and permissions";
-    c->connection = (struct client_connection){
-        .target = {.endpoint = c->url, .ca = config->ca_file[0] ? config->ca_file : NULL},
-        .response = &c->response,
-        .response_bytes_max = RESPONSE_BYTES_MAX,
-        .timeout_ms = COLLECTOR_TIMEOUT_MS};
+    c->http.request = (struct http_outgoing){.method = "POST",
+                                             .url = (const char *)c->url.data,
+                                             .response = &c->response,
+                                             .response_bytes_max = RESPONSE_BYTES_MAX,
+                                             .timeout_ms = COLLECTOR_TIMEOUT_MS,
+                                             .trust.ca_file = config->ca_file,
+                                             .uses_proxy = true};
     add_header(c, TC_SLICE_LIT("Content-Type: application/x-protobuf"));
     add_header(c, TC_SLICE_LIT("Expect:"));
     return config->headers_file[0] ? load_headers(c, config->headers_file) : NULL;
@@ -129,37 +106,23 @@ tc_err collector_new(const struct collector_config *config, struct collector **r
 void collector_free(struct collector *c) {
     if (c == NULL)
         return;
-    client_connection_close(&c->connection);
+    http_exchange_close(&c->http);
     tc_buf_deinit(&c->response);
-    curl_free(c->url);
-    curl_slist_free_all(c->headers);
+    tc_buf_deinit(&c->url);
     free(c);
 }
 
-static CURLcode post(struct collector *c, struct tc_slice body) {
-    if (c->connection.curl == NULL && client_connection_open(&c->connection) != TC_OK)
-        return CURLE_OUT_OF_MEMORY;
-    CURL *curl = c->connection.curl;
-    tc_buf_clear(&c->response);
-    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, c->headers);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, (const char *)body.data);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)body.len);
-    return curl_easy_perform(curl);
-}
-
 struct collector_result collector_send(struct collector *c, struct tc_slice request) {
-    const CURLcode code = post(c, request);
-    if (code != CURLE_OK)
-        return (struct collector_result){.problem = curl_easy_strerror(code), .may_retry = true};
-    struct collector_result r = {0};
-    curl_easy_getinfo(c->connection.curl, CURLINFO_RESPONSE_CODE, &r.status);
+    c->http.request.body = request;
+    const struct http_result *http = http_exchange_run(&c->http);
+    if (http->err != TC_OK)
+        return (struct collector_result){.problem = http->problem, .may_retry = true};
+    struct collector_result r = {.status = http->status};
     if (r.status / 100 == 2) {
         r.rejected_count = tracing_otlp_rejected(tc_buf_slice(&c->response));
         return r;
     }
-    curl_off_t after_s = 0;
-    curl_easy_getinfo(c->connection.curl, CURLINFO_RETRY_AFTER, &after_s);
-    r.retry_after_s = after_s > 0 ? (uint64_t)after_s : 0;
+    r.retry_after_s = http->retry_after_s;
     r.problem = "the collector returned an error";
     /* OTLP forbids retries after any other status. */
     r.may_retry = r.status == 429 || r.status == 502 || r.status == 503 || r.status == 504;

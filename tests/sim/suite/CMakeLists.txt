@@ -7,7 +7,6 @@ if(TERCET_FUZZ OR TERCET_SANITIZE MATCHES thread)
     return()
 endif()
 
-find_package(CURL REQUIRED) # for the canary and triggers
 set(suite_kinds storage 9 memds 3 gac 3 router 4 archiver 3 scrubber 3 autoadmin 3 canary 1 backup 2
     streams 4 replicator 6 trigger 2)
 set(suite_objects)
@@ -92,7 +91,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
     daemon_log_write daemon_log_text curl_global_init curl_global_cleanup curl_easy_init curl_easy_setopt
     curl_multi_init curl_multi_cleanup curl_multi_setopt curl_multi_add_handle curl_multi_remove_handle
     curl_multi_perform curl_multi_info_read curl_multi_poll curl_multi_wakeup
-    curl_easy_perform curl_easy_getinfo curl_easy_header curl_easy_cleanup posix_cpu_wait_ns
+    curl_easy_reset curl_easy_perform curl_easy_getinfo curl_easy_header curl_easy_cleanup posix_cpu_wait_ns
     store__overload_admits store_end_round quota_share_init transfer_place_dir sched_setscheduler
     store_open rootkey_open syscall catalog_write objstore_dir_open s3__exchange)
 # For flips/inject.c.

@@ -1,5 +1,6 @@
 /* Runs the canary against a minimal fake router. The table must be created first, and responses are
  * correct, throttled, late or inconsistent. */
+#include "http/client/exchange.h"
 #include "shell_probe.h"
 
 #include <setjmp.h>
@@ -8,7 +9,6 @@
 #include <stdint.h>
 
 #include <cmocka.h>
-#include <curl/curl.h>
 #include <microhttpd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -263,8 +263,8 @@ int main(void) {
         cmocka_unit_test(test_refused),         cmocka_unit_test(test_lost_writes),
         cmocka_unit_test(test_unknown_outcome),
     };
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    http_client_init();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    curl_global_cleanup();
+    http_client_deinit();
     return failed;
 }

@@ -20,6 +20,7 @@
 CURLcode __wrap_curl_global_init(long flags);
 void __wrap_curl_global_cleanup(void);
 CURL *__wrap_curl_easy_init(void);
+void __wrap_curl_easy_reset(CURL *curl);
 CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...);
 CURLcode __wrap_curl_easy_perform(CURL *curl);
 CURLcode __wrap_curl_easy_getinfo(CURL *curl, CURLINFO info, ...);
@@ -92,6 +93,12 @@ CURL *__wrap_curl_easy_init(void) {
     return e;
 }
 
+void __wrap_curl_easy_reset(CURL *curl) {
+    struct easy *e = curl;
+    TC_ASSERT(e->transfer == NULL);
+    *e = (struct easy){0};
+}
+
 void __wrap_curl_easy_cleanup(CURL *curl) {
     free(curl);
 }
@@ -126,11 +133,12 @@ static void set_option(struct easy *e, CURLoption option, va_list args) {
     case CURLOPT_POSTFIELDS:
         e->body.data = va_arg(args, const uint8_t *);
         break;
-    case CURLOPT_POSTFIELDSIZE:
-        e->body.len = (size_t)va_arg(args, long);
+    case CURLOPT_POSTFIELDSIZE_LARGE:
+        e->body.len = (size_t)va_arg(args, curl_off_t);
         break;
     case CURLOPT_PROXY: /* irrelevant in the simulation */
     case CURLOPT_ACCEPT_ENCODING:
+    case CURLOPT_ERRORBUFFER:
     case CURLOPT_NOSIGNAL:
     case CURLOPT_PROTOCOLS_STR:
         break;
@@ -151,14 +159,17 @@ CURLcode __wrap_curl_easy_getinfo(CURL *curl, CURLINFO info, ...) {
     const struct easy *e = curl;
     va_list args;
     TC_ASSERT(info == CURLINFO_RESPONSE_CODE || info == CURLINFO_PRIVATE ||
-              info == CURLINFO_SIZE_UPLOAD_T);
+              info == CURLINFO_SIZE_UPLOAD_T || info == CURLINFO_REQUEST_SIZE ||
+              info == CURLINFO_RETRY_AFTER);
     va_start(args, info);
     if (info == CURLINFO_RESPONSE_CODE)
         *va_arg(args, long *) = e->status;
     else if (info == CURLINFO_PRIVATE)
         *va_arg(args, void **) = e->private;
+    else if (info == CURLINFO_REQUEST_SIZE)
+        *va_arg(args, long *) = (long)e->body.len;
     else
-        *va_arg(args, curl_off_t *) = (curl_off_t)e->body.len;
+        *va_arg(args, curl_off_t *) = info == CURLINFO_RETRY_AFTER ? 0 : (curl_off_t)e->body.len;
     va_end(args);
     return CURLE_OK;
 }
