@@ -2,6 +2,7 @@
 #include "import.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/map.h"
 #include "core/item/api_limits.h"
 
@@ -12,7 +13,7 @@ enum {
     ITEMS_MAX = API_BATCH_WRITE_MAX,
     TEXT_BYTES = 1024 * 1024,
     RETRY_MS = 20,
-    RETRY_DOUBLINGS = 8,
+    RETRY_MS_MAX = 5120,
 };
 
 struct item {
@@ -164,13 +165,11 @@ static void on_batch_response(struct client_call *call) {
         return;
     }
     if (rest.len > 0) {
-        unsigned doublings = b->retries < RETRY_DOUBLINGS ? b->retries : RETRY_DOUBLINGS;
-        b->retries++;
         tc_buf_clear(&call->body);
         tc_buf_append_str(&call->body, "{\"RequestItems\":");
         tc_buf_append_slice(&call->body, rest);
         tc_buf_append_str(&call->body, "}");
-        client_send(b->load->client, call, (uint64_t)RETRY_MS << doublings);
+        client_send(b->load->client, call, tc_backoff(RETRY_MS, b->retries++, RETRY_MS_MAX));
         return;
     }
     if (!b->one_by_one) {

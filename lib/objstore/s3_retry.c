@@ -1,6 +1,7 @@
 /* Retries S3 requests with backoff, and follows redirects. */
 #include "objstore/s3.h"
 
+#include "base/backoff.h"
 #include "base/mutant.h"
 
 #include <stdio.h>
@@ -15,8 +16,7 @@
 
 /* Exponential backoff with full jitter, so that many clients do not retry in step. */
 static uint64_t backoff_ms(struct objstore_s3 *s, uint32_t attempt) {
-    uint64_t step = attempt < 10 ? (uint64_t)BACKOFF_FIRST_MS << attempt : BACKOFF_MAX_MS;
-    return tc_prng_below(&s->prng, (step < BACKOFF_MAX_MS ? step : BACKOFF_MAX_MS) + 1);
+    return tc_prng_below(&s->prng, tc_backoff(BACKOFF_FIRST_MS, attempt, BACKOFF_MAX_MS) + 1);
 }
 
 static void pause_ms(uint64_t ms) {

@@ -1,6 +1,7 @@
 #include "cluster/route/route_private.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/mutant.h"
 #include "cluster/route/route_trace_private.h"
 #include "proto/bytes.h"
@@ -13,7 +14,7 @@
 enum {
     CONFLICTS_MAX = 35, /* about two seconds of retries in total */
     CONFLICT_NS = 2000000,
-    CONFLICT_DOUBLINGS = 5,
+    CONFLICT_NS_MAX = 64000000,
 };
 
 _Static_assert(sizeof(Tercet__Pb__GroupRequest) <= sizeof(Tercet__Pb__ItemRequest),
@@ -142,8 +143,7 @@ void route_call(struct route *r, struct route_call *c) {
 }
 
 static uint64_t backoff_ns(const struct route_call *c) {
-    uint64_t delay_ns = (uint64_t)ROUTE__RETRY_MIN_NS << (c->attempts < 5 ? c->attempts : 5);
-    return delay_ns < ROUTE__RETRY_MAX_NS ? delay_ns : ROUTE__RETRY_MAX_NS;
+    return tc_backoff(ROUTE__RETRY_MIN_NS, c->attempts, ROUTE__RETRY_MAX_NS);
 }
 
 /* Schedule a retry, or fail with err if the retry would miss the deadline. */
@@ -290,10 +290,7 @@ static void handle_attempt_result(struct route *r, struct route_call *c, tc_err 
     case TC_ECONFLICT: /* transactions are short, so wait and retry */
         c->attempts--;
         if (c->conflicts++ < CONFLICTS_MAX)
-            retry_or_fail(
-                r, c, err,
-                (uint64_t)CONFLICT_NS
-                    << (c->conflicts < CONFLICT_DOUBLINGS ? c->conflicts : CONFLICT_DOUBLINGS));
+            retry_or_fail(r, c, err, tc_backoff(CONFLICT_NS, c->conflicts, CONFLICT_NS_MAX));
         else
             finish_call(c, err, reply);
         return;

@@ -2,6 +2,7 @@
 #include "core/txn/coordinator.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/mutant.h"
 
 enum {
@@ -12,13 +13,11 @@ enum {
 };
 
 uint64_t txn_retry_backoff_ns(struct txn_retry *retry, uint64_t now_ns, uint64_t random) {
-    uint64_t wait_us = BACKOFF_MAX_US;
     if (retry->conflict_deadline_ns == 0)
         retry->conflict_deadline_ns = now_ns + (uint64_t)TXN_CONFLICT_WAIT_MS * NS_PER_MS;
     if (now_ns >= retry->conflict_deadline_ns)
         return 0;
-    if (retry->attempts <= 10 && (uint64_t)BACKOFF_MIN_US << retry->attempts < wait_us)
-        wait_us = (uint64_t)BACKOFF_MIN_US << retry->attempts;
+    const uint64_t wait_us = tc_backoff(BACKOFF_MIN_US, retry->attempts, BACKOFF_MAX_US);
     /* The jitter keeps two conflicting transactions from colliding again. */
     return (wait_us / 2 + random % wait_us) * 1000;
 }

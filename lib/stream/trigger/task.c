@@ -1,6 +1,7 @@
 #include "stream/trigger/task.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "stream/trigger/filter.h"
@@ -9,7 +10,6 @@
 
 enum {
     BACKOFF_MS_FIRST = 100,
-    BACKOFF_DOUBLINGS_MAX = 10,
     READ_BACKOFF_MS_MAX = 4000,
     SAVE_RETRY_MS = 200,
     RENEWALS_PER_LEASE = 3,
@@ -17,8 +17,7 @@ enum {
 };
 
 static uint64_t backoff_ms(struct trigger_task *t, uint32_t failures, uint64_t limit_ms) {
-    uint64_t ms =
-        min_u64((uint64_t)BACKOFF_MS_FIRST << min_u64(failures, BACKOFF_DOUBLINGS_MAX), limit_ms);
+    uint64_t ms = tc_backoff(BACKOFF_MS_FIRST, failures, limit_ms);
     return tc_prng_between(&t->prng, ms / 2, ms);
 }
 

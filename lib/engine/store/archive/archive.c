@@ -2,6 +2,7 @@
 #include "engine/store/archive/archive.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/minmax.h"
 #include "base/probe.h"
 #include "core/cluster/format_levels.h"
@@ -23,8 +24,8 @@
  * start at an earlier index and flag it as a new timeline. */
 static void detect_abandoned_timeline(struct replica *r, const Tercet__Pb__SegmentReply *reply);
 enum {
-    OFFER_PAUSE_MS = 200, /* minimum interval between a group's offers */
-    LOST_DOUBLINGS = 6,   /* backoff while offers fail, up to 12.8 s */
+    OFFER_PAUSE_MS = 200,      /* minimum interval between a group's offers */
+    LOST_PAUSE_MS_MAX = 12800, /* limit of the backoff while offers fail */
     QUERY_RETRY_MS = 1000,
     QUERY_PAUSE_MS = 5000,    /* interval between a follower's queries */
     QUERY_BUNDLED_MS = 30000, /* the same with bundles, which grow the archive every few seconds */
@@ -293,9 +294,7 @@ void store_archived(struct store *s, uint64_t group_id, const Tercet__Pb__Segmen
 /* Back off, because constant retries from thousands of groups would keep the archiver from
  * recovering. */
 static uint64_t lost_pause_ns(struct replica *r) {
-    uint32_t doublings = r->archive.lost_count;
-    r->archive.lost_count += doublings < LOST_DOUBLINGS;
-    return ((uint64_t)OFFER_PAUSE_MS << doublings) * STORE_MS_NS;
+    return tc_backoff(OFFER_PAUSE_MS, r->archive.lost_count++, LOST_PAUSE_MS_MAX) * STORE_MS_NS;
 }
 
 void store_archive_offer_failed(struct store *s, uint64_t group_id) {

@@ -1,6 +1,7 @@
 #include "engine/store/index/outbox.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/index/index_aux.h"
@@ -365,9 +366,7 @@ static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
 /* ---- processing results */
 
 uint64_t store__outbox_backoff_ns(const struct store *s, uint32_t rejections) {
-    uint64_t wait_ms = (uint64_t)STORE_OUTBOX_WAIT_MIN_MS << (rejections < 8 ? rejections : 8);
-    if (wait_ms > STORE_OUTBOX_WAIT_MAX_MS)
-        wait_ms = STORE_OUTBOX_WAIT_MAX_MS;
+    uint64_t wait_ms = tc_backoff(STORE_OUTBOX_WAIT_MIN_MS, rejections, STORE_OUTBOX_WAIT_MAX_MS);
     uint64_t wait_ns = wait_ms * STORE_MS_NS;
     return wait_ns + s->env.random(s->env.user) % wait_ns;
 }

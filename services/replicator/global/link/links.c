@@ -1,4 +1,5 @@
 /* What the links of one daemon share: memory and timers. */
+#include "base/backoff.h"
 #include "replicator/global/link/link_private.h"
 
 #include <stdlib.h>
@@ -68,7 +69,7 @@ uint64_t link__now_ms(const struct global_links *links) {
 }
 
 uint64_t link__backoff_ms(uint32_t failures) {
-    return min_u64((uint64_t)BACKOFF_MS_MIN << min_u64(failures, 16), BACKOFF_MS_MAX);
+    return tc_backoff(BACKOFF_MS_MIN, failures, BACKOFF_MS_MAX);
 }
 
 static struct link_timer *timer_of(struct tc_list *node) {

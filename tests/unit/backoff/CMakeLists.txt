@@ -1,0 +1,1 @@
+tc_test(backoff LINK base)
