@@ -1,5 +1,6 @@
 #include "region_file.h"
 
+#include "base/encode.h"
 #include "daemon/config/config_line.h"
 #include "proto/arena.h"
 #include "region_name.h"
@@ -48,8 +49,8 @@ static bool append_fingerprint(const char *pem, struct tc_buf *text) {
                  X509_digest(cert, EVP_sha256(), digest, &len) == 1 &&
                  (X509_NAME_cmp(X509_get_subject_name(cert), X509_get_issuer_name(cert)) != 0 ||
                   X509_verify(cert, X509_get0_pubkey(cert)) == 1);
-    for (unsigned i = 0; valid && i < len; i++)
-        tc_buf_printf(text, "%02x", digest[i]);
+    if (valid)
+        tc_hex_append(text, tc_slice(digest, len));
     X509_free(cert);
     BIO_free(bio);
     ERR_clear_error();

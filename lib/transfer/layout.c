@@ -1,6 +1,7 @@
 #include "transfer/layout.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "core/json/json.h"
 
 #include <openssl/evp.h>
@@ -42,15 +43,15 @@ static void compute_md5(const void *bytes, size_t len, uint8_t ret[MD5_BYTES]) {
 void transfer_md5(struct tc_slice bytes, char ret_text[TRANSFER_MD5_BYTES]) {
     uint8_t sum[MD5_BYTES];
     compute_md5(bytes.data, bytes.len, sum);
-    TC_ASSERT(EVP_EncodeBlock((uint8_t *)ret_text, sum, MD5_BYTES) == TRANSFER_MD5_BYTES - 1);
+    tc_base64_encode(tc_slice(sum, sizeof sum), ret_text);
+    ret_text[TRANSFER_MD5_BYTES - 1] = 0;
 }
 
 void transfer_etag(struct tc_slice bytes, char ret_text[TRANSFER_ETAG_BYTES]) {
     uint8_t sum[MD5_BYTES];
     compute_md5(bytes.data, bytes.len, sum);
     compute_md5(sum, sizeof sum, sum);
-    for (size_t i = 0; i < MD5_BYTES; i++)
-        (void)snprintf(ret_text + 2 * i, 3, "%02x", sum[i]);
+    tc_hex_encode(tc_slice(sum, sizeof sum), ret_text);
     memcpy(ret_text + 2 * MD5_BYTES, "-1", 3);
 }
 

@@ -1,4 +1,5 @@
 /* Formats the result board as JSON for the status page. */
+#include "base/encode.h"
 #include "scrubber/shell_board_private.h"
 
 #include <inttypes.h>
@@ -55,8 +56,7 @@ static void json_finding(struct tc_buf *out, const Tercet__Pb__ScrubFinding *f) 
         json_text(out, f->repair_from);
     }
     tc_buf_append_str(out, ",\"key\":\"");
-    for (size_t k = 0; k < f->key.len; k++)
-        tc_buf_printf(out, "%02x", f->key.data[k]);
+    tc_hex_append(out, tc_slice(f->key.data, f->key.len));
     tc_buf_append_str(out, "\"}");
 }
 

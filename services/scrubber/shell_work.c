@@ -1,6 +1,7 @@
 #include "scrubber/shell_work.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
 #include "scrubber/shell_archive.h"
@@ -86,10 +87,10 @@ bool work_is_stopping(struct work *w) {
 static void log_finding(const struct work *w, uint64_t group_id,
                         const Tercet__Pb__ScrubFinding *f) {
     struct tc_buf item = {0};
-    if (f->table[0])
+    if (f->table[0]) {
         tc_buf_printf(&item, " table=%s %s=", f->table, f->is_range ? "start" : "key");
-    for (size_t i = 0; f->table[0] && i < f->key.len; i++)
-        tc_buf_printf(&item, "%02x", f->key.data[i]);
+        tc_hex_append(&item, tc_slice(f->key.data, f->key.len));
+    }
     tc_buf_append_u8(&item, 0);
     DAEMON_ERROR(w->config.log, "damage found: gid=%" PRIu64 " check=%s copy=\"%s\" what=\"%s\"%s",
                  group_id, f->check, f->copy, f->what, (const char *)item.data);

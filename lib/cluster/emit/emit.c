@@ -1,6 +1,7 @@
 #include "emit.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "core/json/json.h"
 
 #include <math.h>
@@ -87,8 +88,7 @@ void emit_slice(const char *key, struct tc_slice text) {
 void emit_hex(const char *key, struct tc_slice bytes) {
     struct tc_buf *out = emit_raw(key);
     tc_buf_append_u8(out, '"');
-    for (size_t i = 0; i < bytes.len; i++)
-        tc_buf_printf(out, "%02x", bytes.data[i]);
+    tc_hex_append(out, bytes);
     tc_buf_append_u8(out, '"');
 }
 

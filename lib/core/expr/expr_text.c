@@ -1,5 +1,6 @@
 #include "core/expr/expr_private.h"
 
+#include "base/encode.h"
 #include "core/number/number.h"
 
 const char *expr__kind_name(enum expr_kind kind) {
@@ -74,27 +75,13 @@ void expr__append_path(struct tc_buf *out, const struct expr_node *path) {
     tc_buf_append_str(out, "]");
 }
 
-static void append_base64(struct tc_buf *out, struct tc_slice bytes) {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for (size_t i = 0; i < bytes.len; i += 3) {
-        size_t left = bytes.len - i;
-        uint32_t group = (uint32_t)bytes.data[i] << 16;
-        group |= left > 1 ? (uint32_t)bytes.data[i + 1] << 8 : 0;
-        group |= left > 2 ? bytes.data[i + 2] : 0;
-        tc_buf_append_u8(out, (uint8_t)digits[group >> 18]);
-        tc_buf_append_u8(out, (uint8_t)digits[group >> 12 & 63]);
-        tc_buf_append_u8(out, (uint8_t)(left > 1 ? digits[group >> 6 & 63] : '='));
-        tc_buf_append_u8(out, (uint8_t)(left > 2 ? digits[group & 63] : '='));
-    }
-}
-
 void expr__append_value(struct tc_buf *out, struct tc_slice encoded) {
     struct item_value v = item_value_at(encoded);
     tc_buf_printf(out, "AttributeValue: {%s:", item_type_name(v.type));
     if (v.type == ITEM_N)
         number_append_text(out, v.body);
     else if (v.type == ITEM_B)
-        append_base64(out, v.body);
+        tc_base64_append(out, v.body);
     else if (v.type == ITEM_S)
         tc_buf_append_slice(out, v.body);
     tc_buf_append_str(out, "}");

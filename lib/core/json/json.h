@@ -99,16 +99,4 @@ void json_put_milli(struct tc_buf *out, uint64_t v_milli); /* 1500 -> 1.5 */
 void json_put_bool(struct tc_buf *out, bool v);
 void json_put_base64(struct tc_buf *out, struct tc_slice bytes); /* quoted */
 
-/* Errors in base64 text. DynamoDB has a separate message for each. */
-enum json_base64_fault {
-    JSON_BASE64_OK,
-    JSON_BASE64_LENGTH,
-    JSON_BASE64_CHARACTER,
-    JSON_BASE64_LAST,
-};
-/* Decode standard padded base64 into `at`, which must have room for text.len / 4 * 3 bytes.
- *    ret_bad_at  with JSON_BASE64_CHARACTER, the offset of the invalid character */
-enum json_base64_fault json_base64_decode(struct tc_slice text, uint8_t *at, size_t *ret_len,
-                                          size_t *ret_bad_at);
-
 #endif

@@ -1,5 +1,6 @@
 /* Reads S, N and B values, including set elements. */
 #include "base/assert.h"
+#include "base/encode.h"
 #include "core/json/json_diag_private.h"
 #include "core/json/json_item_private.h"
 #include "core/number/number.h"
@@ -66,18 +67,18 @@ static struct number parse_number(struct json_item *j, struct tc_slice text) {
     return n;
 }
 
-static tc_err refuse_base64(struct json_item *j, enum json_base64_fault fault, struct tc_slice text,
+static tc_err refuse_base64(struct json_item *j, enum tc_base64_fault fault, struct tc_slice text,
                             size_t bad_at) {
     struct json_diag *d = j->diag;
     const enum json_diag_kind kind = JSON_DIAG_SERIALIZATION;
-    if (fault == JSON_BASE64_LENGTH) {
+    if (fault == TC_BASE64_LENGTH) {
         struct tc_buf count = {0};
         json_put_u64(&count, text.len);
         json__diag_set(d, kind,
                        "Base64 encoded length is expected a multiple of 4 bytes but found: ");
         json__diag_add(d, tc_buf_slice(&count));
         tc_buf_deinit(&count);
-    } else if (fault == JSON_BASE64_CHARACTER) {
+    } else if (fault == TC_BASE64_CHARACTER) {
         json__diag_set(d, kind, "Invalid Base64 character: '");
         json__diag_add(d, tc_slice(text.data + bad_at, 1));
         json__diag_add(d, TC_SLICE_LIT("'"));
@@ -97,8 +98,8 @@ static tc_err put_base64(struct json_item *j, enum item_type type, struct tc_sli
         expected--;
     const size_t at = put_head(out, type, expected);
     uint8_t *const to = tc_buf_reserve(out, text.len / 4 * 3);
-    const enum json_base64_fault fault = json_base64_decode(text, to, &len, &bad_at);
-    if (fault != JSON_BASE64_OK)
+    const enum tc_base64_fault fault = tc_base64_parse(text, to, &len, &bad_at);
+    if (fault != TC_BASE64_OK)
         return refuse_base64(j, fault, text, bad_at);
     TC_ASSERT(len == expected);
     out->len += len;

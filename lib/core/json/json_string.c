@@ -12,15 +12,8 @@ static inline bool needs_slow_path8(const uint8_t *at) {
 static int parse_hex4(const uint8_t *at) {
     int v = 0;
     for (int i = 0; i < 4; i++) {
-        const uint8_t c = at[i];
-        int digit;
-        if (c >= '0' && c <= '9')
-            digit = c - '0';
-        else if (c >= 'a' && c <= 'f')
-            digit = c - 'a' + 10;
-        else if (c >= 'A' && c <= 'F')
-            digit = c - 'A' + 10;
-        else
+        const int digit = tc_hex_digit(at[i]);
+        if (digit < 0)
             return -1;
         v = v * 16 + digit;
     }

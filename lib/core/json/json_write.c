@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/encode.h"
 #include "core/json/json.h"
 #include "core/json/json_private.h"
 
@@ -7,7 +8,6 @@ enum {
 };
 
 static const char HEX[] = "0123456789abcdef";
-static const char BASE64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 /* The letter of a two-character escape, 0 if c has none. */
 static uint8_t short_escape(uint8_t c) {
@@ -117,72 +117,8 @@ void json_put_bool(struct tc_buf *out, bool v) {
 }
 
 void json_put_base64(struct tc_buf *out, struct tc_slice bytes) {
-    uint8_t *to = tc_buf_reserve(out, bytes.len / 3 * 4 + 4 + 2);
-    uint8_t *const start = to;
-    *to++ = '"';
-    size_t i = 0;
-    for (; i + 3 <= bytes.len; i += 3) {
-        const uint32_t v =
-            (uint32_t)bytes.data[i] << 16 | (uint32_t)bytes.data[i + 1] << 8 | bytes.data[i + 2];
-        *to++ = (uint8_t)BASE64[v >> 18];
-        *to++ = (uint8_t)BASE64[v >> 12 & 63];
-        *to++ = (uint8_t)BASE64[v >> 6 & 63];
-        *to++ = (uint8_t)BASE64[v & 63];
-    }
-    const size_t left = bytes.len - i;
-    if (left > 0) {
-        const uint32_t v =
-            (uint32_t)bytes.data[i] << 16 | (left == 2 ? (uint32_t)bytes.data[i + 1] << 8 : 0);
-        *to++ = (uint8_t)BASE64[v >> 18];
-        *to++ = (uint8_t)BASE64[v >> 12 & 63];
-        *to++ = left == 2 ? (uint8_t)BASE64[v >> 6 & 63] : '=';
-        *to++ = '=';
-    }
-    *to++ = '"';
-    out->len += (size_t)(to - start);
-    TC_ASSERT(out->len <= out->cap);
-}
-
-static int base64_value(uint8_t c) {
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    if (c == '+')
-        return 62;
-    return c == '/' ? 63 : -1;
-}
-
-static size_t padding_count(struct tc_slice text) {
-    if (text.len == 0 || text.data[text.len - 1] != '=')
-        return 0;
-    return text.data[text.len - 2] == '=' ? 2 : 1;
-}
-
-enum json_base64_fault json_base64_decode(struct tc_slice text, uint8_t *at, size_t *ret_len,
-                                          size_t *ret_bad_at) {
-    if (text.len % 4 != 0)
-        return JSON_BASE64_LENGTH;
-    const size_t padding = padding_count(text);
-    const size_t chars = text.len - padding;
-    size_t len = 0;
-    uint32_t bits = 0;
-    for (size_t i = 0; i < chars; i++) {
-        const int v = base64_value(text.data[i]);
-        if (v < 0) {
-            *ret_bad_at = i;
-            return JSON_BASE64_CHARACTER;
-        }
-        bits = bits << 6 | (uint32_t)v;
-        if (i % 4 != 0)
-            at[len++] = (uint8_t)(bits >> (6 - 2 * (i % 4)));
-    }
-    /* The unused low bits of the last character must be zero. */
-    const uint32_t unused = padding == 2 ? 15 : padding == 1 ? 3 : 0;
-    if ((bits & unused) != 0)
-        return JSON_BASE64_LAST;
-    *ret_len = len;
-    return JSON_BASE64_OK;
+    const size_t len = tc_base64_len(bytes.len);
+    char *to = (char *)tc_buf_extend(out, len + 2);
+    to[0] = to[len + 1] = '"';
+    tc_base64_encode(bytes, to + 1);
 }

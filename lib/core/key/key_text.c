@@ -1,6 +1,7 @@
 /* Formats storage keys for display. */
 #include "core/key/key.h"
 
+#include "base/encode.h"
 #include "base/reader.h"
 #include "base/utf8.h"
 #include "core/number/number.h"
@@ -34,8 +35,7 @@ static void append_value(struct tc_buf *out, struct tc_slice value, enum item_ty
         append_text(out, value);
     } else {
         tc_buf_append_str(out, "0x");
-        for (size_t i = 0; i < value.len; i++)
-            tc_buf_printf(out, "%02x", value.data[i]);
+        tc_hex_append(out, value);
     }
 }
 

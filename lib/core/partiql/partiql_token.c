@@ -8,6 +8,7 @@
  */
 #include "core/partiql/partiql_private.h"
 
+#include "base/encode.h"
 #include "base/hash.h"
 #include "base/reader.h"
 
@@ -26,7 +27,6 @@ static uint64_t hash_source(const struct partiql_source *source) {
 
 void partiql_token_write(const struct partiql_source *source, struct partiql_position position,
                          struct tc_buf *out) {
-    static const char digits[] = "0123456789abcdef";
     struct tc_buf bytes = {0};
     tc_buf_append_u8(&bytes, VERSION);
     tc_buf_append_u64(&bytes, hash_source(source));
@@ -34,21 +34,13 @@ void partiql_token_write(const struct partiql_source *source, struct partiql_pos
     tc_buf_append_varint(&bytes, position.key.len);
     tc_buf_append_slice(&bytes, position.key);
     tc_buf_append_u64(&bytes, tc_hash64(tc_buf_slice(&bytes), 0));
-    for (size_t i = 0; i < bytes.len; i++) {
-        tc_buf_append_u8(out, (uint8_t)digits[bytes.data[i] >> 4]);
-        tc_buf_append_u8(out, (uint8_t)digits[bytes.data[i] & 15]);
-    }
+    tc_hex_append(out, tc_buf_slice(&bytes));
     tc_buf_deinit(&bytes);
 }
 
 static tc_err decode_hex(struct tc_slice text, struct tc_buf *out, struct tc_buf *diag) {
-    for (size_t at = 0; at < text.len; at += 2) {
-        int high = tc_hex_digit(text.data[at]);
-        int low = at + 1 < text.len ? tc_hex_digit(text.data[at + 1]) : -1;
-        if (high < 0 || low < 0)
-            return partiql__fail(diag, invalid);
-        tc_buf_append_u8(out, (uint8_t)(high << 4 | low));
-    }
+    if (!tc_hex_decode(text, tc_buf_extend(out, text.len / 2)))
+        return partiql__fail(diag, invalid);
     return TC_OK;
 }
 

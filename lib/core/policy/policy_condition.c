@@ -1,6 +1,7 @@
 /* The Condition element. All conditions of a statement must hold, and a condition compares each
  * value in the request with a list of operands, of which one must match. */
 #include "base/assert.h"
+#include "base/encode.h"
 #include "core/number/number.h"
 #include "core/policy/policy_private.h"
 #include "core/policy/policy_value.h"
@@ -115,11 +116,10 @@ static bool parse_operator(struct tc_slice name, struct policy_condition *k) {
 
 static bool is_base64(struct tc_slice text) {
     struct tc_buf bytes = {0};
-    size_t len, bad_at;
-    const enum json_base64_fault fault =
-        json_base64_decode(text, tc_buf_reserve(&bytes, text.len + 1), &len, &bad_at);
+    size_t len;
+    const bool valid = tc_base64_decode(text, tc_buf_reserve(&bytes, text.len), &len);
     tc_buf_deinit(&bytes);
-    return fault == JSON_BASE64_OK;
+    return valid;
 }
 
 static bool is_valid_text(enum value_type type, struct tc_slice text) {

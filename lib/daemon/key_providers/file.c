@@ -1,5 +1,5 @@
 /* Root keys in files. */
-#include "core/json/json.h"
+#include "base/encode.h"
 #include "daemon/key_providers/rootkey_private.h"
 
 #include <ctype.h>
@@ -52,23 +52,12 @@ bool rootkey__read_text(const char *path, struct tc_buf *storage, struct tc_slic
     return true;
 }
 
-static bool decode_hex(struct tc_slice text, struct crypto_key *ret_key) {
-    for (size_t i = 0; i < CRYPTO_KEY_BYTES; i++) {
-        int high = tc_hex_digit(text.data[2 * i]), low = tc_hex_digit(text.data[2 * i + 1]);
-        if (high < 0 || low < 0)
-            return false;
-        ret_key->bytes[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
-}
-
 bool rootkey__decode_key(struct tc_slice text, struct crypto_key *ret_key) {
     if (text.len == KEY_HEX_CHARS)
-        return decode_hex(text, ret_key);
+        return tc_hex_decode(text, ret_key->bytes);
     uint8_t bytes[KEY_BASE64_CHARS];
-    size_t len = 0, bad_at = 0;
-    bool valid = text.len == KEY_BASE64_CHARS &&
-                 json_base64_decode(text, bytes, &len, &bad_at) == JSON_BASE64_OK &&
+    size_t len = 0;
+    bool valid = text.len == KEY_BASE64_CHARS && tc_base64_decode(text, bytes, &len) &&
                  len == sizeof *ret_key;
     if (valid)
         memcpy(ret_key, bytes, len);
@@ -99,8 +88,7 @@ void rootkey_generate(struct tc_buf *ret_text) {
     struct crypto_key key;
     crypto_random_fill(crypto_random_system(), &key, sizeof key);
     tc_buf_reserve(ret_text, FILE_BYTES_MAX);
-    for (size_t i = 0; i < sizeof key; i++)
-        tc_buf_printf(ret_text, "%02x", key.bytes[i]);
+    tc_hex_append(ret_text, tc_slice(&key, sizeof key));
     tc_buf_append_u8(ret_text, '\n');
     crypto_wipe(&key, sizeof key);
 }

@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/encode.h"
 #include "base/hash.h"
 #include "http/sigv4/sigv4_private.h"
 
@@ -47,18 +48,10 @@ void sigv4__sha256(struct sigv4 *s, struct tc_slice bytes, uint8_t ret_hash[SIGV
     TC_ASSERT(ok && len == SIGV4__HASH_BYTES);
 }
 
-void sigv4__hex(const uint8_t *bytes, size_t len, char *ret_hex) {
-    static const char digits[] = "0123456789abcdef";
-    for (size_t i = 0; i < len; i++) {
-        ret_hex[2 * i] = digits[bytes[i] >> 4];
-        ret_hex[2 * i + 1] = digits[bytes[i] & 15];
-    }
-}
-
 void sigv4_sha256_hex(struct sigv4 *s, struct tc_slice bytes, char ret_hex[65]) {
     uint8_t hash[SIGV4__HASH_BYTES];
     sigv4__sha256(s, bytes, hash);
-    sigv4__hex(hash, sizeof hash, ret_hex);
+    tc_hex_encode(tc_slice(hash, sizeof hash), ret_hex);
     ret_hex[64] = 0;
 }
 
@@ -148,7 +141,7 @@ tc_err sigv4__signature(struct sigv4 *s, const struct sigv4__scope *scope,
     uint8_t hash[SIGV4__HASH_BYTES];
     char hex[2 * SIGV4__HASH_BYTES];
     sigv4__sha256(s, canonical, hash);
-    sigv4__hex(hash, sizeof hash, hex);
+    tc_hex_encode(tc_slice(hash, sizeof hash), hex);
     struct tc_slice parts[] = {
         TC_SLICE_LIT("AWS4-HMAC-SHA256\n"),
         timestamp,
@@ -168,6 +161,6 @@ tc_err sigv4__signature(struct sigv4 *s, const struct sigv4__scope *scope,
         ok = ok && EVP_MAC_update(mac, parts[i].data, parts[i].len);
     ok = ok && EVP_MAC_final(mac, hash, &len, sizeof hash);
     TC_ASSERT(ok && len == sizeof hash);
-    sigv4__hex(hash, sizeof hash, ret_hex);
+    tc_hex_encode(tc_slice(hash, sizeof hash), ret_hex);
     return TC_OK;
 }

@@ -96,7 +96,6 @@ TC_MUST_USE tc_err sigv4__percent_decode(struct tc_slice text, struct tc_buf *ou
 
 /* sigv4_crypto.c */
 void sigv4__sha256(struct sigv4 *s, struct tc_slice bytes, uint8_t ret_hash[SIGV4__HASH_BYTES]);
-void sigv4__hex(const uint8_t *bytes, size_t len, char *ret_hex); /* no terminating zero */
 /* Compute the hex signature of the string to sign, which is built from the timestamp, the scope and
  * the canonical request. */
 TC_MUST_USE tc_err sigv4__signature(struct sigv4 *s, const struct sigv4__scope *scope,

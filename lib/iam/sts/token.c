@@ -1,8 +1,8 @@
 #include "iam/sts/token.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "base/reader.h"
-#include "core/json/json.h"
 #include "crypto/cipher.h"
 #include "crypto/secret.h"
 #include "proto/arena.h"
@@ -69,7 +69,7 @@ static bool decode_session(struct tc_slice bytes, struct tc_arena *arena, struct
 
 void sts_token_write(const struct sts_token *token, const struct crypto_ring *ring,
                      struct crypto_random *random, struct tc_buf *out) {
-    struct tc_buf plain = {0}, bytes = {0}, quoted = {0};
+    struct tc_buf plain = {0}, bytes = {0};
     uint8_t header[STS_TOKEN_HEADER_BYTES];
     tc_buf_append_u8(&bytes, STS_TOKEN_VERSION);
     tc_buf_append_u32(&bytes, token->change_count);
@@ -78,20 +78,17 @@ void sts_token_write(const struct sts_token *token, const struct crypto_ring *ri
     encode_session(token, &plain);
     crypto_blob_encrypt(ring, STS_TOKEN_LABEL, random, tc_slice(header, sizeof header),
                         tc_buf_slice(&plain), &bytes);
-    json_put_base64(&quoted, tc_buf_slice(&bytes));
-    tc_buf_append(out, quoted.data + 1, quoted.len - 2);
+    tc_base64_append(out, tc_buf_slice(&bytes));
     crypto_wipe_buf(&plain);
     tc_buf_deinit(&bytes);
-    tc_buf_deinit(&quoted);
 }
 
 tc_err sts_token_read(struct tc_slice text, const struct crypto_ring *ring, struct tc_arena *arena,
                       struct sts_token *ret_token) {
     uint8_t bytes[STS_TOKEN_CHARS_MAX / 4 * 3];
-    size_t len, bad_at;
+    size_t len;
     *ret_token = (struct sts_token){0};
-    if (text.len == 0 || text.len > STS_TOKEN_CHARS_MAX ||
-        json_base64_decode(text, bytes, &len, &bad_at) != JSON_BASE64_OK ||
+    if (text.len == 0 || text.len > STS_TOKEN_CHARS_MAX || !tc_base64_decode(text, bytes, &len) ||
         len <= STS_TOKEN_HEADER_BYTES + CRYPTO_STAMP_BYTES || bytes[0] != STS_TOKEN_VERSION)
         return TC_EINVAL;
     struct tc_reader r = tc_reader(tc_slice(bytes + 1, len - 1));

@@ -1,4 +1,5 @@
 /* The compact form of a signed JWT: HEADER.CLAIMS.SIGNATURE, each in base64url. */
+#include "base/encode.h"
 #include "core/number/number.h"
 #include "iam/webid/webid_private.h"
 
@@ -25,20 +26,9 @@ bool webid__is_printable(struct tc_slice text) {
 }
 
 bool webid__decode(struct tc_slice text, struct tc_arena *arena, struct tc_slice *ret_bytes) {
-    const size_t padded_len = (text.len + 3) / 4 * 4;
-    uint8_t *standard = tc_arena_alloc(arena, padded_len);
-    uint8_t *bytes = tc_arena_alloc(arena, padded_len / 4 * 3);
-    if (standard == NULL || bytes == NULL)
-        return false;
-    memset(standard, '=', padded_len);
-    for (size_t i = 0; i < text.len; i++) {
-        const uint8_t c = text.data[i];
-        if (c == '+' || c == '/' || c == '=')
-            return false;
-        standard[i] = c == '-' ? '+' : c == '_' ? '/' : c;
-    }
-    size_t len, bad_at;
-    if (json_base64_decode(tc_slice(standard, padded_len), bytes, &len, &bad_at) != JSON_BASE64_OK)
+    uint8_t *bytes = tc_arena_alloc(arena, text.len * 3 / 4);
+    size_t len;
+    if (bytes == NULL || !tc_base64url_decode(text, bytes, &len))
         return false;
     *ret_bytes = tc_slice(bytes, len);
     return true;

@@ -1,6 +1,8 @@
 #include "restore/recovery/recover_plan.h"
 
+#include "base/encode.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "cluster/admin/clock.h"
 #include "engine/store/lost_quorum_text.h"
 #include "engine/store/state_text.h"
@@ -28,15 +30,9 @@ const Tercet__Pb__NodeInfoReply *recover_report_of(const struct cluster *c, stru
     return NULL;
 }
 
-static void hex_of(const Tercet__Pb__Member *m, char ret[2 * QUORUM_UUID_BYTES + 1]) {
-    ret[0] = 0;
-    for (size_t i = 0; i < m->store_uuid.len && i < QUORUM_UUID_BYTES; i++)
-        snprintf(ret + 2 * i, 3, "%02x", m->store_uuid.data[i]);
-}
-
 static bool is_named(const struct recover_options *o, const Tercet__Pb__Member *m) {
-    char hex[2 * QUORUM_UUID_BYTES + 1];
-    hex_of(m, hex);
+    char hex[2 * QUORUM_UUID_BYTES + 1] = "";
+    tc_hex_encode(tc_slice(m->store_uuid.data, min_u64(m->store_uuid.len, QUORUM_UUID_BYTES)), hex);
     for (size_t i = 0; i < o->lost_count; i++)
         if (strcmp(o->lost[i], m->node) == 0 || strcmp(o->lost[i], hex) == 0)
             return true;

@@ -2,6 +2,7 @@
 #include "transfer/format/csv_private.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 
 #include <stdlib.h>
 
@@ -65,9 +66,9 @@ const char *transfer_csv_why(const struct transfer_csv *c) {
 
 static tc_err put_binary(struct transfer_csv *c, const struct csv_column *column,
                          struct tc_slice text) {
-    size_t len = 0, bad_at;
+    size_t len = 0;
     uint8_t *to = tc_buf_reserve(&c->scratch, text.len + 1);
-    if (json_base64_decode(csv__unescape(text), to, &len, &bad_at) != JSON_BASE64_OK)
+    if (!tc_base64_decode(csv__unescape(text), to, &len))
         return csv__reject_cell(c, column, text, "is not valid base64, but the column has type B");
     item_put_binary(&c->values, tc_slice(to, len));
     return TC_OK;

@@ -1,6 +1,7 @@
 #include "transfer/io/place.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "transfer/layout.h"
 
 #include <inttypes.h>
@@ -188,10 +189,10 @@ static tc_err place_failed(struct file *f, tc_err err) {
 
 static tc_err check_md5(struct file *f) {
     uint8_t sum[EVP_MAX_MD_SIZE];
-    char text[2 * EVP_MAX_MD_SIZE];
+    char text[2 * EVP_MAX_MD_SIZE] = "";
     unsigned len = 0;
     TC_ASSERT(EVP_DigestFinal_ex(f->md5, sum, &len) == 1);
-    (void)EVP_EncodeBlock((uint8_t *)text, sum, (int)len);
+    tc_base64_encode(tc_slice(sum, len), text);
     if (strcmp(text, f->expected_md5) == 0)
         return TC_OK;
     (void)snprintf(f->why, sizeof f->why,

@@ -1,4 +1,5 @@
 /* Reads the tokens of Ion text. */
+#include "base/encode.h"
 #include "transfer/ion/ion_private.h"
 
 #define LONG_QUOTE TC_SLICE_LIT("'''")
@@ -147,7 +148,7 @@ void ion__read_quoted(struct transfer_ion *r) {
 }
 
 static void read_base64(struct transfer_ion *r) {
-    size_t len = 0, bad_at;
+    size_t len = 0;
     tc_buf_clear(&r->token);
     while (r->failed == TC_OK && skip_whitespace(r) != '}')
         ion__token_add(r, ion__take(r));
@@ -155,7 +156,7 @@ static void read_base64(struct transfer_ion *r) {
         return;
     tc_buf_clear(&r->scratch);
     uint8_t *bytes = tc_buf_reserve(&r->scratch, r->token.len);
-    if (json_base64_decode(tc_buf_slice(&r->token), bytes, &len, &bad_at) != JSON_BASE64_OK)
+    if (!tc_base64_decode(tc_buf_slice(&r->token), bytes, &len))
         ion__fail(r, "a blob is not valid base64");
     tc_buf_clear(&r->token);
     tc_buf_append(&r->token, bytes, len);

@@ -1,4 +1,5 @@
 /* Writes records as Ion text, in the form of DynamoDB's exports. */
+#include "base/encode.h"
 #include "core/number/number.h"
 #include "transfer/ion/ion_private.h"
 
@@ -57,12 +58,9 @@ static void write_decimal(struct tc_buf *out, struct tc_slice number) {
 }
 
 static void write_blob(struct tc_buf *out, struct tc_slice bytes) {
-    tc_buf_append_u8(out, '{');
-    const size_t start = out->len;
-    json_put_base64(out, bytes); /* its quotes become the inner braces */
-    out->data[start] = '{';
-    out->data[out->len - 1] = '}';
-    tc_buf_append_u8(out, '}');
+    tc_buf_append_str(out, "{{");
+    tc_base64_append(out, bytes);
+    tc_buf_append_str(out, "}}");
 }
 
 static void write_container(struct tc_buf *out, struct item_iter it) {

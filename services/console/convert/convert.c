@@ -1,5 +1,6 @@
 #include "convert.h"
 
+#include "base/encode.h"
 #include "convert_private.h"
 #include "core/item/api_limits.h"
 #include "transfer/io/compression.h"
@@ -84,8 +85,8 @@ static tc_err read_file(struct conversion *c, struct tc_slice base64) {
     if (base64.len == 0)
         return TC_OK;
     uint8_t *bytes = tc_arena_alloc(&c->arena, base64.len);
-    size_t len = 0, bad_at = 0;
-    if (json_base64_decode(base64, bytes, &len, &bad_at) != JSON_BASE64_OK)
+    size_t len = 0;
+    if (!tc_base64_decode(base64, bytes, &len))
         return convert__fail(c, "The file is not encoded in base64.");
     struct transfer_memory memory;
     transfer_memory_init(&memory, tc_slice(bytes, len));

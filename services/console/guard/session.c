@@ -1,5 +1,6 @@
 #include "session.h"
 
+#include "base/encode.h"
 #include "base/reader.h"
 #include "core/json/json_node.h"
 #include "crypto/cipher.h"
@@ -49,19 +50,12 @@ const char *session_parse_credentials(struct tc_slice body, struct tc_arena *are
     return NULL;
 }
 
-static void append_base64(struct tc_buf *out, struct tc_slice bytes) {
-    struct tc_buf quoted = {0};
-    json_put_base64(&quoted, bytes);
-    tc_buf_append(out, quoted.data + 1, quoted.len - 2);
-    tc_buf_deinit(&quoted);
-}
-
 void session_encrypt(const struct session *s, const struct crypto_ring *ring,
                      struct crypto_random *random, struct tc_buf *ret_cookie,
                      struct tc_buf *ret_csrf_token) {
     uint8_t nonce[CSRF_RANDOM_BYTES];
     crypto_random_fill(random, nonce, sizeof nonce);
-    append_base64(ret_csrf_token, tc_slice(nonce, sizeof nonce));
+    tc_base64_append(ret_csrf_token, tc_slice(nonce, sizeof nonce));
     tc_buf_printf(ret_csrf_token, ".%s", s->token ? s->token : "");
 
     struct tc_buf plain = {0}, blob = {0};
@@ -72,7 +66,7 @@ void session_encrypt(const struct session *s, const struct crypto_ring *ring,
     tc_buf_append_str(&plain, s->secret);
     crypto_blob_encrypt(ring, CIPHER_LABEL, random, tc_buf_slice(ret_csrf_token),
                         tc_buf_slice(&plain), &blob);
-    append_base64(ret_cookie, tc_buf_slice(&blob));
+    tc_base64_append(ret_cookie, tc_buf_slice(&blob));
     crypto_wipe_buf(&plain);
     tc_buf_deinit(&blob);
 }
@@ -80,9 +74,8 @@ void session_encrypt(const struct session *s, const struct crypto_ring *ring,
 static bool decrypt(struct tc_slice cookie, struct tc_slice csrf_token,
                     const struct crypto_ring *ring, struct tc_arena *arena, struct session *s) {
     uint8_t blob[BLOB_BYTES_MAX];
-    size_t len = 0, bad_at = 0;
-    if (cookie.len / 4 * 3 > sizeof blob ||
-        json_base64_decode(cookie, blob, &len, &bad_at) != JSON_BASE64_OK)
+    size_t len = 0;
+    if (cookie.len / 4 * 3 > sizeof blob || !tc_base64_decode(cookie, blob, &len))
         return false;
     struct tc_buf plain = {0};
     bool ok =

@@ -2,6 +2,7 @@
  * planner that the executor uses. */
 #include "router/access/access_private.h"
 
+#include "base/encode.h"
 #include "core/expr/expr_tree.h"
 #include "core/json/json.h"
 #include "core/number/number.h"
@@ -148,8 +149,8 @@ static void add_key(struct access_context *c, size_t part, struct item_value v) 
         number_append_text(&c->scratch, v.body);
         text = ACCESS_JOIN(c->a, tc_buf_slice(&c->scratch));
     } else if (v.type == ITEM_B) {
-        json_put_base64(&c->scratch, v.body);
-        text = ACCESS_JOIN(c->a, tc_slice(c->scratch.data + 1, c->scratch.len - 2)); /* unquoted */
+        tc_base64_append(&c->scratch, v.body);
+        text = ACCESS_JOIN(c->a, tc_buf_slice(&c->scratch));
     } else if (v.type != ITEM_S) {
         return;
     }

@@ -1,6 +1,8 @@
 /* A replica's state as reported to operators, and the handling of a damaged B-tree. */
 #include "engine/store/replica/replica.h"
 
+#include "base/encode.h"
+#include "base/minmax.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/state_text.h"
@@ -36,8 +38,7 @@ const char *store__replica_state_text(const struct replica *r) {
 }
 
 static void append_key(struct tc_buf *out, const struct tc_buf *key) {
-    for (size_t i = 0; i < key->len && i < NOTICE_KEY_BYTES_MAX; i++)
-        tc_buf_printf(out, "%02x", key->data[i]);
+    tc_hex_append(out, tc_slice(key->data, min_u64(key->len, NOTICE_KEY_BYTES_MAX)));
 }
 
 void store__replica_notice(const struct replica *r, const char *why,

@@ -1,4 +1,5 @@
 /* The node's status page: this store and its replicas as JSON. */
+#include "base/encode.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
@@ -117,8 +118,7 @@ static void append_node_json(const struct store *s, struct tc_buf *out) {
     tc_buf_append_str(out, ",\"zone\":");
     append_json_text(out, s->zone);
     tc_buf_append_str(out, ",\"store\":\"");
-    for (size_t i = 0; i < STORE_UUID_BYTES; i++)
-        tc_buf_printf(out, "%02x", s->uuid[i]);
+    tc_hex_append(out, tc_slice(s->uuid, STORE_UUID_BYTES));
     tc_buf_printf(out,
                   "\",\"boot\":%" PRIu64 ",\"wal_bytes\":%" PRIu64 ",\"wal_max_bytes\":%" PRIu64
                   ",\"directory_version\":%" PRIu64 ",\"groups_short\":%zu,\"heals_running\":%zu"

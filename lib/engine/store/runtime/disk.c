@@ -1,5 +1,6 @@
 #include "engine/store/runtime/disk.h"
 
+#include "base/encode.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "engine/store/runtime/file.h"
@@ -19,9 +20,9 @@ enum {
 /* ---- marker files */
 
 static void mark_name(const struct store *s, char *to, size_t cap) {
-    int at = snprintf(to, cap, "suspect-");
-    for (size_t i = 0; i < STORE_UUID_BYTES; i++)
-        at += snprintf(to + at, cap - (size_t)at, "%02x", s->uuid[i]);
+    char hex[2 * STORE_UUID_BYTES + 1] = "";
+    tc_hex_encode(tc_slice(s->uuid, STORE_UUID_BYTES), hex);
+    (void)snprintf(to, cap, "suspect-%s", hex);
 }
 
 static void load_mark(struct store *s, const char *dir, const char *name) {

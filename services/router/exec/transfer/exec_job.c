@@ -2,6 +2,9 @@
  * padded with zeros. */
 #include "router/exec/transfer/exec_job.h"
 
+#include "base/ascii.h"
+#include "base/encode.h"
+
 #include <stdio.h>
 
 enum {
@@ -55,28 +58,23 @@ static bool list_job(struct exec_op *op, const struct system_record *record) {
 
 static void finish_job_list(struct exec_op *op, struct tc_slice last) {
     char token[API_IMPORT_TOKEN_BYTES_MIN + 1] = "";
-    for (size_t i = 0; last.len > 0 && last.len <= ID_BYTES_MAX && i < ID_BYTES_MAX; i++)
-        (void)snprintf(token + 2 * i, 3, "%02x", i < last.len ? last.data[i] : 0u);
+    if (last.len > 0 && last.len <= ID_BYTES_MAX) {
+        memset(token, '0', sizeof token - 1);
+        tc_hex_encode(last, token);
+    }
     api_write_jobs_end(op->req->out, tc_slice_str(token));
     exec__complete(op);
-}
-
-static int hex_digit_value(uint8_t c) {
-    return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
 /* Decode the record id in a NextToken. Returns false if the token is invalid. */
 static bool read_token(struct exec_op *op, struct tc_slice token, struct tc_slice *ret_id) {
     uint8_t *id = tc_arena_calloc(op->req->arena, ID_BYTES_MAX, 1);
     TC_ASSERT(id != NULL);
-    if (token.len != API_IMPORT_TOKEN_BYTES_MIN)
+    if (token.len != API_IMPORT_TOKEN_BYTES_MIN || !tc_hex_decode(token, id))
         return false;
-    for (size_t i = 0; i < ID_BYTES_MAX; i++) {
-        int high = hex_digit_value(token.data[2 * i]), low = hex_digit_value(token.data[2 * i + 1]);
-        if (high < 0 || low < 0)
+    for (size_t i = 0; i < token.len; i++)
+        if (token.data[i] != tc_ascii_lower(token.data[i]))
             return false;
-        id[i] = (uint8_t)(high * 16 + low);
-    }
     const uint8_t *end = memchr(id, 0, ID_BYTES_MAX);
     *ret_id = tc_slice(id, end ? (size_t)(end - id) : ID_BYTES_MAX);
     return ret_id->len > 0;

@@ -1,6 +1,7 @@
 #include "sim/suite/lifetime/receiver.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "base/hash.h"
 #include "base/probe.h"
 #include "core/json/json.h"
@@ -131,7 +132,7 @@ static struct receiver_record *read_kinesis_record(struct receiver *r, struct tc
     uint8_t *bytes = tc_buf_extend(&data, text.len + 1);
     size_t len = 0;
     size_t unused;
-    (void)json_base64_decode(text, bytes, &len, &unused); /* wrong text fails the next check */
+    (void)tc_base64_parse(text, bytes, &len, &unused); /* wrong text fails the next check */
     require(r, suite_json_is(tc_slice(bytes, len), "tableName", r->table->name),
             "names another table");
     struct receiver_record *record = read_record(r, tc_slice(bytes, len));

@@ -1,4 +1,5 @@
 /* The reader and the writing helpers. */
+#include "base/encode.h"
 #include "base/prng.h"
 #include "base/utf8.h"
 #include "core/json/json.h"
@@ -279,31 +280,11 @@ static void base64_round_trips(void **state) {
         struct tc_buf b = {0};
         json_put_base64(&b, tc_slice(bytes, len));
         const struct tc_slice text = tc_slice(b.data + 1, b.len - 2);
-        assert_int_equal(json_base64_decode(text, back, &back_len, &bad_at), JSON_BASE64_OK);
+        assert_int_equal(tc_base64_parse(text, back, &back_len, &bad_at), TC_BASE64_OK);
         assert_int_equal(back_len, len);
         assert_memory_equal(back, bytes, len);
         tc_buf_deinit(&b);
     }
-}
-
-static void base64_faults(void **state) {
-    (void)state;
-    uint8_t to[16];
-    size_t len = 5;
-    size_t at = 0;
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("abc"), to, &len, &at), JSON_BASE64_LENGTH);
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("ab*d"), to, &len, &at),
-                     JSON_BASE64_CHARACTER);
-    assert_int_equal(at, 2);
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("a==="), to, &len, &at),
-                     JSON_BASE64_CHARACTER);
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("ab==abcd"), to, &len, &at),
-                     JSON_BASE64_CHARACTER);
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("aB=="), to, &len, &at), JSON_BASE64_LAST);
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("aaa="), to, &len, &at), JSON_BASE64_LAST);
-    assert_int_equal(len, 5);
-    assert_int_equal(json_base64_decode(TC_SLICE_LIT("YWI="), to, &len, &at), JSON_BASE64_OK);
-    assert_int_equal(len, 2);
 }
 
 int main(void) {
@@ -316,7 +297,6 @@ int main(void) {
         cmocka_unit_test(strings_round_trip),
         cmocka_unit_test(numbers_and_names_are_written),
         cmocka_unit_test(base64_round_trips),
-        cmocka_unit_test(base64_faults),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

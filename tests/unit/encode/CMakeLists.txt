@@ -1,0 +1,1 @@
+tc_test(encode LINK base)
