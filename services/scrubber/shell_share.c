@@ -1,16 +1,18 @@
 #include "scrubber/shell_share.h"
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
+#include "core/membership/membership.h"
 #include "daemon/rpc/stop_token.h"
 #include "env/posix/posix.h"
-#include "scrubber/share/share.h"
 
 #include <stdlib.h>
 
 enum {
     ARENA_BYTES = 4 << 20,
+    TAKEOVER_POLLS = 5,
 };
 
 struct share {
@@ -22,28 +24,53 @@ struct share {
     bool connected;
     pthread_t thread;
     pthread_mutex_t lock;
-    struct scrub_share view; /* only this module's thread changes it, under the lock */
+    struct membership view; /* only this module's thread changes it, under the lock */
+    struct tc_slice name;
+    /* Ages are counted in polls, so that a scrubber that was suspended does not take its peers for
+     * dead. Failed polls count too, so that one that is cut off takes all the work. */
+    uint64_t polls;
 };
+
+static uint64_t id_of(struct tc_slice name) {
+    return tc_hash64(name, 0);
+}
+
+static uint64_t score(uint64_t id, struct tc_slice key, uint64_t salt) {
+    (void)salt;
+    return tc_hash64(key, id);
+}
+
+static struct membership_peer observe(const struct share *s, const struct system_record *record) {
+    return membership_observe(&s->view, id_of(record->name), record->version, s->polls);
+}
 
 bool share_takes(struct share *s, uint64_t key) {
     if (s == NULL)
         return true;
     pthread_mutex_lock(&s->lock);
-    bool takes = scrub_share_takes(&s->view, key);
+    bool takes =
+        membership_rank(&s->view, id_of(s->name), score, tc_slice(&key, sizeof key), 0) == 0;
     pthread_mutex_unlock(&s->lock);
     return takes;
 }
 
 /* `records` is NULL if they could not be read. */
 static void update_view(struct share *s, const struct catalog_records *records) {
-    size_t before = scrub_share_count(&s->view);
+    size_t before = membership_count(&s->view) + 1;
+    struct tc_buf peers = {0};
+    s->polls++;
+    for (size_t i = 0; records && i < records->count; i++) {
+        const struct membership_peer peer = observe(s, &records->at[i]);
+        if (!tc_slice_eq(records->at[i].name, s->name))
+            tc_buf_append(&peers, &peer, sizeof peer);
+    }
     pthread_mutex_lock(&s->lock);
     if (records)
-        scrub_share_observe(&s->view, records->at, records->count);
-    else
-        scrub_share_miss(&s->view);
+        (void)membership_replace(&s->view, tc_buf_slice(&peers));
+    membership_expire(&s->view, s->polls, TAKEOVER_POLLS);
     pthread_mutex_unlock(&s->lock);
-    size_t count = scrub_share_count(&s->view);
+    tc_buf_deinit(&peers);
+    size_t count = membership_count(&s->view) + 1;
     board_scrubbers(s->config.board, count);
     if (count != before)
         DAEMON_INFO(s->config.log,
@@ -54,7 +81,7 @@ static void update_view(struct share *s, const struct catalog_records *records) 
 
 static tc_err renew_registration(struct share *s, const struct catalog_records *records,
                                  struct tc_arena *arena) {
-    struct system_record own = {.kind = TC_SLICE_LIT(SYSTEM_KIND_SCRUBBER), .name = s->view.name};
+    struct system_record own = {.kind = TC_SLICE_LIT(SYSTEM_KIND_SCRUBBER), .name = s->name};
     struct system_record level;
     uint64_t version = 0;
     for (size_t i = 0; i < records->count; i++)
@@ -65,7 +92,7 @@ static tc_err renew_registration(struct share *s, const struct catalog_records *
         if (level.version < FORMAT_LEVEL_SCRUBBER_SHARES)
             return TC_OK;
     }
-    own.version = scrub_share_next_version(version, posix_wall_ms());
+    own.version = membership_next_version(version, posix_wall_ms());
     return catalog_write(&s->catalog, &own, version);
 }
 
@@ -73,7 +100,7 @@ static tc_err write_records(struct share *s, const struct catalog_records *recor
                             struct tc_arena *arena) {
     TC_TRY(renew_registration(s, records, arena));
     for (size_t i = 0; i < records->count; i++)
-        if (scrub_share_has_expired(&s->view, &records->at[i]))
+        if (!membership_is_live(&s->view, observe(s, &records->at[i])))
             TC_TRY(catalog_delete(&s->catalog, SYSTEM_KIND_SCRUBBER, records->at[i].name,
                                   records->at[i].version));
     return TC_OK;
@@ -123,14 +150,14 @@ static void *run_share_thread(void *user) {
     struct share *s = user;
     do
         poll_once(s);
-    while (stop_token_sleep(s->stop_token, s->config.options->takeover_ms / SCRUB_SHARE_POLLS));
+    while (stop_token_sleep(s->stop_token, s->config.options->takeover_ms / TAKEOVER_POLLS));
     return NULL;
 }
 
 static void share_free(struct share *s) {
     disconnect(s);
     catalog_stores_deinit(&s->stores);
-    scrub_share_deinit(&s->view);
+    membership_deinit(&s->view);
     stop_token_unref(s->stop_token);
     pthread_mutex_destroy(&s->lock);
     free(s);
@@ -145,7 +172,7 @@ tc_err share_start(const struct run_config *config, const struct recorder *recor
     *s = (struct share){.config = *config,
                         .recorder = recorder,
                         .stop_token = stop_token_new(),
-                        .view.name = tc_slice_str(config->node)};
+                        .name = tc_slice_str(config->node)};
     pthread_mutex_init(&s->lock, NULL);
     catalog_stores_init(&s->stores, config->rpc, config->options->storage.items,
                         config->options->storage.count);

@@ -1,5 +1,5 @@
 /* Keeps this scrubber registered in the system tables, and tells the other threads which work is
- * theirs (services/scrubber/share/share.h).
+ * theirs (lib/core/membership/membership.h). It is safe for two scrubbers to do the same work.
  *
  * A scrubber registers only while it can write to the cluster's archive and to its scratch
  * files. Otherwise its peers take over, while it keeps trying its own groups. Below format level 3

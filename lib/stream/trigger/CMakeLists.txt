@@ -1,1 +1,1 @@
-tc_library(trigger LINK core_json core_number crypto proto base)
+tc_library(trigger LINK core_json core_membership core_number crypto proto base)

@@ -10,42 +10,60 @@ static void sort_by_key(struct tc_buf *array, size_t size) {
     tc_sort(array->data, array->len / size, size, trigger_key_compare);
 }
 
+/* A collision is harmless, because the rows' random tokens still tell them apart. */
+static uint64_t id_of(const struct trigger_row *row) {
+    const struct trigger_key *k = &row->key;
+    if (k->trigger_id == 0)
+        return row->lease.owner;
+    return tc_hash64(tc_slice_str(k->shard_id),
+                     tc_hash64(tc_slice_str(k->table), k->trigger_id) ^ k->capture_id);
+}
+
+static void watch_range(struct trigger_watch *w, struct membership *m, size_t first, size_t end,
+                        uint64_t now_ms) {
+    struct tc_buf peers = {0};
+    membership_expire(m, now_ms, w->lease_ms + 1); /* a lease includes its last millisecond */
+    for (size_t i = first; i < end; i++) {
+        struct trigger_row *row = &w->rows[i];
+        const struct membership_peer peer =
+            membership_observe(m, id_of(row), row->lease.token, now_ms);
+        row->lapsed = !membership_is_live(m, peer);
+        tc_buf_append(&peers, &peer, sizeof peer);
+    }
+    (void)membership_replace(m, tc_buf_slice(&peers));
+    tc_buf_deinit(&peers);
+}
+
 void trigger_watch_rows(struct trigger_watch *w, struct tc_buf *rows_take, uint64_t now_ms) {
-    struct trigger_watch old = *w;
     sort_by_key(rows_take, sizeof *w->rows);
+    tc_buf_deinit(&w->memory);
     w->memory = *rows_take;
-    w->since_ms = *rows_take = (struct tc_buf){0};
+    *rows_take = (struct tc_buf){0};
     w->rows = (struct trigger_row *)(void *)w->memory.data;
     w->row_count = w->memory.len / sizeof *w->rows;
-    for (size_t i = 0; i < w->row_count; i++) {
-        struct trigger_row *row = &w->rows[i];
-        const struct trigger_row *seen =
-            tc_search(&row->key, old.rows, old.row_count, sizeof *row, trigger_key_compare);
-        uint64_t since_ms = now_ms;
-        if (seen && seen->lease.token == row->lease.token)
-            since_ms = ((const uint64_t *)(void *)old.since_ms.data)[seen - old.rows];
-        row->lapsed = now_ms - since_ms > w->lease_ms;
-        tc_buf_append(&w->since_ms, &since_ms, sizeof since_ms);
-    }
-    trigger_watch_deinit(&old);
+    size_t heartbeats = 0;
+    while (heartbeats < w->row_count && w->rows[heartbeats].key.trigger_id == 0)
+        heartbeats++;
+    watch_range(w, &w->daemons, 0, heartbeats, now_ms);
+    watch_range(w, &w->leases, heartbeats, w->row_count, now_ms);
 }
 
 void trigger_watch_deinit(struct trigger_watch *w) {
     tc_buf_deinit(&w->memory);
-    tc_buf_deinit(&w->since_ms);
+    membership_deinit(&w->leases);
+    membership_deinit(&w->daemons);
     w->rows = NULL;
     w->row_count = 0;
 }
 
-/* Rendezvous hashing among the daemons with a heartbeat. Daemons may briefly disagree, which is
- * safe because only the lease permits delivery. */
+static uint64_t score(uint64_t owner, struct tc_slice shard_id, uint64_t trigger_id) {
+    return tc_hash64(shard_id, owner ^ trigger_id);
+}
+
+/* Daemons may briefly disagree, which is safe because only the lease permits delivery. */
 static bool is_assigned_here(const struct trigger_watch *w, const struct trigger_key *key) {
     const struct tc_slice id = tc_slice_str(key->shard_id);
-    const uint64_t score = tc_hash64(id, w->owner ^ key->trigger_id);
-    for (size_t i = 0; i < w->row_count && w->rows[i].key.trigger_id == 0; i++)
-        if (!w->rows[i].lapsed && tc_hash64(id, w->rows[i].lease.owner ^ key->trigger_id) > score)
-            return false;
-    return true;
+    return membership_rank(&w->daemons, w->owner, score, id, key->trigger_id) == 0;
 }
 
 static void join_rows(const struct trigger_watch *w, uint64_t trigger_id, struct tc_buf *shards) {

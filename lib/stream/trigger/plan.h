@@ -5,6 +5,7 @@
 #ifndef TC_STREAM_TRIGGER_PLAN_H
 #define TC_STREAM_TRIGGER_PLAN_H
 
+#include "core/membership/membership.h"
 #include "proto/trigger.pb-c.h"
 #include "stream/trigger/lease.h"
 
@@ -15,7 +16,8 @@ struct trigger_watch {
     struct trigger_row *rows; /* sorted by key */
     size_t row_count;
     struct tc_buf memory;
-    struct tc_buf since_ms; /* for each row, when its token was first seen */
+    struct membership leases;  /* the rows of shards */
+    struct membership daemons; /* the heartbeats */
 };
 
 /* Replace the rows with those of a Scan that ended at now_ms, and set their `lapsed` flags. Leases

@@ -1,2 +1,2 @@
 file(GLOB parts CONFIGURE_DEPENDS member/*.c round/*.c serve/*.c)
-tc_library(global SOURCES ${parts} LINK global_link schema engine_system core_global proto base)
+tc_library(global SOURCES ${parts} LINK global_link schema engine_system core_global core_membership proto base)

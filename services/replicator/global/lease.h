@@ -7,7 +7,7 @@
 
 /* Renew this instance's lease, and delete the expired ones. */
 TC_MUST_USE tc_err global__renew_lease(struct global_task *t);
-/* Return this instance's rank for a piece of work, from 0 to s->instance_count. `member` selects
+/* Return this instance's rank for a piece of work, from 0 to the number of peers. `member` selects
  * one of the table's links, and 0 selects its rounds. */
 uint32_t global__rank(const struct global_service *s, const char *table, uint32_t member);
 

@@ -45,9 +45,9 @@ static void note_progress(struct global_task *t, const struct system_record *rec
 tc_err global_poll(struct global_task *t) {
     struct global_service *s = t->service;
     struct global_records records = {0};
-    const size_t instances_before = s->instance_count;
+    const size_t instances_before = membership_count(&s->peers);
     TC_TRY(global__renew_lease(t));
-    if (s->instance_count < instances_before)
+    if (membership_count(&s->peers) < instances_before)
         s->next_discovery_ms = 0;
     TC_TRY(global__read_records(t, SYSTEM_KIND_GLOBAL, "", "", &records));
     for (size_t i = 0; i < records.count; i++)

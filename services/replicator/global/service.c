@@ -32,7 +32,7 @@ void global_service_free(struct global_service *s) {
         global__table_free(table);
     tc_map_deinit(&s->tables);
     global_links_free(s->links);
-    free(s->instances);
+    membership_deinit(&s->peers);
     free(s);
 }
 

@@ -3,6 +3,7 @@
 #define TC_REPLICATOR_GLOBAL_SERVICE_PRIVATE_H
 
 #include "base/map.h"
+#include "core/membership/membership.h"
 #include "replicator/global/link/link.h"
 #include "replicator/global/member/config.h"
 #include "replicator/global/service.h"
@@ -44,12 +45,8 @@ struct global_service {
     struct global_options options;
     struct global_env env;
     struct global_links *links;
-    struct tc_map tables; /* by name */
-    struct global_instance {
-        uint64_t hash; /* of the node's name */
-        uint64_t version, renewed_ms;
-    } * instances; /* the other ones */
-    size_t instance_count;
+    struct tc_map tables;    /* by name */
+    struct membership peers; /* the other instances */
     uint64_t next_discovery_ms;
     bool stopping;
 };

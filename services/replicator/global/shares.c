@@ -72,7 +72,7 @@ static bool plan_share(const struct global_service *s, const Tercet__Pb__TableDe
         .member = member,
         .fills = peer->donor == g->self,
         .part = global__rank(s, d->name, member),
-        .parts = (uint32_t)min_u64(s->instance_count + 1, max_u64(d->n_group_ids, 1)),
+        .parts = (uint32_t)min_u64(membership_count(&s->peers) + 1, max_u64(d->n_group_ids, 1)),
     };
     return ret_share->part < ret_share->parts;
 }

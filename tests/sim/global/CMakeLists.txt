@@ -1,7 +1,7 @@
 # The replication service of global tables over modeled clusters. It has its own copy of the service
 # and of the rules, in which the mutants of mutants.txt can be enabled.
 file(GLOB_RECURSE global_sources CONFIGURE_DEPENDS *.c ${PROJECT_SOURCE_DIR}/services/replicator/global/*.c
-    ${PROJECT_SOURCE_DIR}/lib/core/global/*.c)
+    ${PROJECT_SOURCE_DIR}/lib/core/global/*.c ${PROJECT_SOURCE_DIR}/lib/core/membership/*.c)
 add_executable(tercet-sim-global ${global_sources})
 target_compile_options(tercet-sim-global PRIVATE ${TC_WARNINGS})
 target_compile_definitions(tercet-sim-global PRIVATE _GNU_SOURCE TC_MUTANTS)

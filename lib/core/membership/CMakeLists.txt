@@ -1,0 +1,1 @@
+tc_library(core_membership LINK base)

@@ -1,1 +1,0 @@
-tc_library(scrub_share LINK base)

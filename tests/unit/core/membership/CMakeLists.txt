@@ -1,0 +1,1 @@
+tc_test(membership LINK core_membership)

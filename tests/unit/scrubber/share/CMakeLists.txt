@@ -1,1 +1,0 @@
-tc_test(scrub_share LINK scrub_share)
