@@ -45,7 +45,8 @@ tc_err global__renew_lease(struct global_task *t) {
     }
     if (membership_replace(&s->peers, tc_slice(live, count * sizeof *live)))
         reassign_tables(s);
-    return global__put_record(t, &own, own.version + 1, &s->options.lease->base);
+    const uint64_t version = membership_next_version(own.version, global__wall_ms(s));
+    return global__put_record(t, &own, version, &s->options.lease->base);
 }
 
 tc_err global_resign(struct global_task *t) {

@@ -155,11 +155,28 @@ static void every_key_has_one_owner_after_any_faults(void **state) {
     }
 }
 
+static void a_new_record_is_not_taken_for_the_deleted_one(void **state) {
+    (void)state;
+    struct world w = {0};
+    poll_once(&w, 0);
+    for (int i = 0; i < LIFETIME; i++) {
+        poll_once(&w, 1);
+        poll_once(&w, 2);
+    }
+    poll_once(&w, 1);
+    assert_int_equal(w.versions[0], 0);
+    poll_once(&w, 0);
+    poll_once(&w, 2); /* which has not seen the deletion */
+    assert_int_not_equal(w.versions[0], 0);
+    set_all_running(&w, false);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_keys_of_a_dead_peer_move),
         cmocka_unit_test(a_peer_that_cannot_poll_takes_everything),
         cmocka_unit_test(every_key_has_one_owner_after_any_faults),
+        cmocka_unit_test(a_new_record_is_not_taken_for_the_deleted_one),
     };
     return cmocka_run_group_tests_name("membership", tests, NULL, NULL);
 }
