@@ -10,8 +10,7 @@
 #include "router/api/decode/api_decode.h"
 
 enum {
-    /* Smaller responses are not compressed. docs/reference/performance.md gives the cost of
-     * compression. */
+    /* Smaller responses are not compressed. */
     API__GZIP_BYTES_MIN = 4096,
 };
 
