@@ -2,8 +2,10 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/encode.h"
 #include "base/minmax.h"
 
+#include <endian.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -13,12 +15,8 @@ enum {
 };
 
 void s3__crc32c(struct tc_slice bytes, char ret_text[9]) {
-    static const char DIGITS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    uint32_t crc = tc_crc32c(0, bytes.data, bytes.len);
-    uint64_t bits = (uint64_t)crc << 16; /* 32 bits in 8 digits of 6: the last two are padding */
-    for (int i = 0; i < 8; i++)
-        ret_text[i] = DIGITS[bits >> (42 - 6 * i) & 63];
-    ret_text[6] = ret_text[7] = '=';
+    const uint32_t crc = htobe32(tc_crc32c(0, bytes.data, bytes.len));
+    tc_base64_encode(tc_slice(&crc, sizeof crc), ret_text);
     ret_text[8] = 0;
 }
 

@@ -1,6 +1,7 @@
 #include "shell_sink.h"
 
 #include "base/assert.h"
+#include "base/encode.h"
 #include "env/posix/posix.h"
 #include "http/sigv4/sigv4.h"
 
@@ -42,8 +43,7 @@ static void sign_webhook(struct http_call *call, const char *secret) {
         HMAC(EVP_sha256(), secret, (int)strlen(secret), text.data, text.len, mac, &mac_len);
     TC_ASSERT(result != NULL);
     tc_buf_deinit(&text);
-    for (size_t i = 0; i < mac_len; i++)
-        snprintf(hex + 2 * i, 3, "%02x", mac[i]);
+    tc_hex_encode(tc_slice(mac, mac_len), hex);
     http_add_header(call, "X-Tercet-Timestamp", timestamp);
     http_add_header(call, "X-Tercet-Signature", hex);
 }

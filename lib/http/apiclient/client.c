@@ -1,6 +1,7 @@
 #include "http/apiclient/client.h"
 
 #include "base/assert.h"
+#include "base/backoff.h"
 #include "env/posix/posix.h"
 #include "http/sigv4/sigv4.h"
 
@@ -13,7 +14,7 @@ enum {
     TIMEOUT_MS = 60000,
     CONNECT_TIMEOUT_MS = 5000,
     BACKOFF_MS = 25,
-    BACKOFF_DOUBLINGS = 7,
+    BACKOFF_MS_MAX = 3200,
 };
 
 struct client {
@@ -104,9 +105,8 @@ static void finish_call(void *user) {
     if (call->status / 100 == 4)
         call->attempts_not_rejected--;
     if (may_send(call) && is_retryable(call, result->err) && now_ms() - call->began_ms < patience) {
-        unsigned doublings = call->tries < BACKOFF_DOUBLINGS ? call->tries : BACKOFF_DOUBLINGS;
-        call->tries++;
-        delay_call(c, call, 1 + tc_prng_below(&c->prng, (uint64_t)BACKOFF_MS << doublings));
+        const uint64_t bound_ms = tc_backoff(BACKOFF_MS, call->tries++, BACKOFF_MS_MAX);
+        delay_call(c, call, 1 + tc_prng_below(&c->prng, bound_ms));
         return;
     }
     if (result->err != TC_OK) {
