@@ -32,7 +32,8 @@ BANNED = {
 # Tests may call these directly.
 BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search",
                       "protobuf_c_message_unpack": "proto_unpack"}
-GRPC_ONLY_IN = ("lib/rpc",)
+# The only directories that may include these libraries.
+WRAPPERS = {"grpc": ("lib/rpc",), "curl": ("lib/http/client", "tests", "bench")}
 
 findings = []
 
@@ -96,8 +97,9 @@ def check_includes(path, raw):
         if not m:
             continue
         kind, target = m.groups()
-        if target.startswith("grpc/") and not rel.startswith(GRPC_ONLY_IN):
-            report(path, n, "layer", "gRPC is seen by lib/rpc only")
+        wrappers = WRAPPERS.get(target.split("/")[0])
+        if wrappers and not rel.startswith(wrappers):
+            report(path, n, "layer", f"use {wrappers[0]} instead of {target}")
         if layer == "core" and kind == "<" and target in IMPURE_HEADERS:
             report(path, n, "purity", f"lib/core must not include <{target}>")
         if kind == '"' and not may_include(path, target):

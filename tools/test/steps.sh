@@ -61,6 +61,7 @@ step_lint() {
     tools/lint/web.sh
     tools/lint/formats.py
     tools/lint/alerts.py
+    tools/lint/daemons.py
     tools/lint/docs.py
     'tools/mutants/mutants.py --check'
     'python3 tools/compat/compat.py --check'
