@@ -62,8 +62,9 @@ static tc_err request(struct tail *t, const char *operation) {
 }
 
 static tc_err find_stream(struct tail *t, const char *table) {
-    trigger_json_put(&t->call.body, "{\"TableName\":", table);
-    tc_buf_append_str(&t->call.body, "}");
+    json_begin(&t->call.body);
+    json_add_text(&t->call.body, "TableName", table);
+    json_close(&t->call.body, "}");
     t->call.patience_ms = FIRST_PATIENCE_MS;
     TC_TRY(request(t, "DescribeTable"));
     t->call.patience_ms = CLIENT_PATIENCE_MS;

@@ -146,7 +146,9 @@ static tc_err report_failure(const struct client *c, const struct client_call *c
 
 tc_err table_info_get(struct client *c, const char *name, struct table_info *ret) {
     struct client_call call = {.operation = "DescribeTable", .patience_ms = FIRST_PATIENCE_MS};
-    tc_buf_printf(&call.body, "{\"TableName\":\"%s\"}", name);
+    json_begin(&call.body);
+    json_add_text(&call.body, "TableName", name);
+    json_close(&call.body, "}");
     client_send_and_wait(c, &call);
     tc_err err = call.status == 200 ? TC_OK : report_failure(c, &call, name);
     if (err == TC_OK) {
@@ -205,22 +207,25 @@ bool table_info_has_keys(const struct table_info *d, const char *keys) {
 }
 
 static void append_create(struct tc_buf *b, const char *name, const struct keys *k) {
-    tc_buf_printf(b, "{\"TableName\":\"%s\",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[",
-                  name);
+    json_begin(b);
+    json_add_text(b, "TableName", name);
+    json_add_text(b, "BillingMode", "PAY_PER_REQUEST");
+    json_add_array(b, "KeySchema");
     for (size_t i = 0; i < k->count; i++) {
-        tc_buf_printf(b, "%s{\"KeyType\":\"%s\",\"AttributeName\":", i ? "," : "",
-                      i ? "RANGE" : "HASH");
-        json_put_string(b, k->name[i]);
-        tc_buf_append_u8(b, '}');
+        json_add_object(b, NULL);
+        json_add_text(b, "KeyType", i ? "RANGE" : "HASH");
+        json_add_string(b, "AttributeName", k->name[i]);
+        json_close(b, "}");
     }
-    tc_buf_append_str(b, "],\"AttributeDefinitions\":[");
+    json_close(b, "]");
+    json_add_array(b, "AttributeDefinitions");
     for (size_t i = 0; i < k->count; i++) {
-        tc_buf_printf(b, "%s{\"AttributeType\":\"%c\",\"AttributeName\":", i ? "," : "",
-                      k->type[i]);
-        json_put_string(b, k->name[i]);
-        tc_buf_append_u8(b, '}');
+        json_add_object(b, NULL);
+        json_add_string(b, "AttributeType", tc_slice(&k->type[i], 1));
+        json_add_string(b, "AttributeName", k->name[i]);
+        json_close(b, "}");
     }
-    tc_buf_append_str(b, "]}");
+    json_close(b, "]}");
 }
 
 static tc_err require_keys(const char *keys, struct keys *ret) {

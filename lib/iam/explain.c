@@ -68,25 +68,8 @@ const char *iam__verdict_name(enum policy_verdict verdict) {
     return names[verdict];
 }
 
-/* Append a comma unless this is the first element or member. */
-static void separate(struct tc_buf *out) {
-    if (out->len > 0 && !strchr("[{", out->data[out->len - 1]))
-        tc_buf_append_u8(out, ',');
-}
-
-static void open_object(struct tc_buf *out) {
-    separate(out);
-    tc_buf_append_u8(out, '{');
-}
-
-static void put_slice(struct tc_buf *out, const char *name, struct tc_slice text) {
-    separate(out);
-    json_put_key(out, name);
-    json_put_string(out, text);
-}
-
 static void put_text(struct tc_buf *out, const char *name, const char *text) {
-    put_slice(out, name, tc_slice_str(text ? text : ""));
+    json_add_text(out, name, text ? text : "");
 }
 
 static const char *result_text(const struct iam__finding *f, const struct policy_decision *decision,
@@ -108,46 +91,44 @@ static void put_statement(struct tc_buf *out, const struct iam__finding *f, cons
     const struct policy_statement_info *statement = f->explanation.statement;
     struct tc_buf text = {0};
     policy_append_compact(&text, statement->text);
-    open_object(out);
+    json_add_object(out, NULL);
     put_text(out, "PolicyType", policy_kind_name(f->kind));
     put_text(out, "Policy", f->ref->name);
     tc_buf_printf(out, ",\"Number\":%u,\"Line\":%u", statement->index + 1, statement->start.line);
-    put_slice(out, "Sid", statement->sid);
+    json_add_string(out, "Sid", statement->sid);
     put_text(out, "Effect", f->explanation.deny ? "Deny" : "Allow");
-    put_slice(out, "Text", tc_buf_slice(&text));
+    json_add_string(out, "Text", tc_buf_slice(&text));
     put_text(out, "Result", result);
-    tc_buf_append_u8(out, '}');
+    json_close(out, "}");
     tc_buf_deinit(&text);
 }
 
 static void put_key(struct tc_buf *out, const struct iam_context_key *key) {
-    open_object(out);
-    put_slice(out, "Key", key->name);
+    json_add_object(out, NULL);
+    json_add_string(out, "Key", key->name);
     tc_buf_append_str(out, ",\"Values\":[");
-    for (size_t i = 0; i < key->values.count; i++) {
-        separate(out);
-        json_put_string(out, key->values.items[i]);
-    }
-    tc_buf_append_str(out, "]}");
+    for (size_t i = 0; i < key->values.count; i++)
+        json_add_string(out, NULL, key->values.items[i]);
+    json_close(out, "]}");
 }
 
 static void put_warnings(struct tc_buf *out, const struct policy_ref *ref) {
     struct tc_buf lines = {0};
     policy_append_warnings(&lines, ref->policy);
     for (struct tc_slice rest = tc_buf_slice(&lines); rest.len > 0;) {
-        open_object(out);
+        json_add_object(out, NULL);
         put_text(out, "Policy", ref->name);
-        put_slice(out, "Message", tc_slice_cut(&rest, '\n'));
-        tc_buf_append_u8(out, '}');
+        json_add_string(out, "Message", tc_slice_cut(&rest, '\n'));
+        json_close(out, "}");
     }
     tc_buf_deinit(&lines);
 }
 
 void iam__explain(struct tc_buf *out, struct iam__evaluation *e) {
     struct iam__report r = iam__report(e);
-    open_object(out);
-    put_slice(out, "Action", e->request.action);
-    put_slice(out, "Resource", e->request.resource);
+    json_add_object(out, NULL);
+    json_add_string(out, "Action", e->request.action);
+    json_add_string(out, "Resource", e->request.resource);
     put_text(out, "Decision", iam__verdict_name(r.decision.verdict));
     put_text(out, "PolicyType", policy_kind_name(r.decision.kind));
     if (r.decision.is_too_costly)
@@ -162,5 +143,5 @@ void iam__explain(struct tc_buf *out, struct iam__evaluation *e) {
     for (size_t i = 0; i < r.finding_count; i++)
         if (i == 0 || r.findings[i].ref != r.findings[i - 1].ref)
             put_warnings(out, r.findings[i].ref);
-    tc_buf_append_str(out, "]}");
+    json_close(out, "]}");
 }

@@ -67,31 +67,22 @@ void transfer_put_time(struct tc_buf *out, uint64_t unix_ms) {
 /* ---- writing */
 
 static void put_text(struct tc_buf *out, const char *name, struct tc_slice text) {
-    tc_buf_append_u8(out, ',');
-    json_put_key(out, name);
     if (text.len > 0)
-        json_put_string(out, text);
+        json_add_string(out, name, text);
     else
-        tc_buf_append_str(out, "null");
-}
-
-static void put_number(struct tc_buf *out, const char *name, uint64_t v) {
-    tc_buf_append_u8(out, ',');
-    json_put_key(out, name);
-    json_put_u64(out, v);
+        json_add_null(out, name);
 }
 
 static void put_time(struct tc_buf *out, const char *name, uint64_t unix_ms) {
-    tc_buf_append_u8(out, ',');
-    json_put_key(out, name);
+    json_add_key(out, name);
     tc_buf_append_u8(out, '"');
     transfer_put_time(out, unix_ms);
     tc_buf_append_u8(out, '"');
 }
 
 void transfer_data_file_write(struct tc_buf *out, const struct transfer_data_file *f) {
-    tc_buf_append_str(out, "{\"itemCount\":");
-    json_put_u64(out, f->items);
+    json_begin(out);
+    json_add_u64(out, "itemCount", f->items);
     put_text(out, "md5Checksum", f->md5);
     put_text(out, "etag", f->etag);
     put_text(out, "dataFileS3Key", f->key);
@@ -100,7 +91,8 @@ void transfer_data_file_write(struct tc_buf *out, const struct transfer_data_fil
 
 void transfer_summary_write(struct tc_buf *out, const struct transfer_summary *s) {
     const bool incremental = s->to_ms > 0;
-    tc_buf_printf(out, "{\"version\":\"%s\"", incremental ? "2023-08-01" : "2020-06-30");
+    json_begin(out);
+    json_add_text(out, "version", incremental ? "2023-08-01" : "2020-06-30");
     put_text(out, "exportArn", s->export_arn);
     put_time(out, "startTime", s->started_ms);
     put_time(out, "endTime", s->ended_ms);
@@ -117,19 +109,17 @@ void transfer_summary_write(struct tc_buf *out, const struct transfer_summary *s
     put_text(out, "s3SseAlgorithm", s->sse_algorithm);
     put_text(out, "s3SseKmsKeyId", s->sse_kms_key);
     put_text(out, "manifestFilesS3Key", s->files_key);
-    put_number(out, "billedSizeBytes", s->billed_bytes);
-    put_number(out, "itemCount", s->items);
+    json_add_u64(out, "billedSizeBytes", s->billed_bytes);
+    json_add_u64(out, "itemCount", s->items);
     put_text(out, "outputFormat", s->format);
     if (incremental)
         put_text(out, "outputView",
                  s->old_images ? TC_SLICE_LIT("NEW_AND_OLD_IMAGES") : TC_SLICE_LIT("NEW_IMAGE"));
-    if (s->filter.len > 0) {
-        tc_buf_append_str(out, ",\"filterSpecification\":");
-        tc_buf_append_slice(out, s->filter);
-    }
+    if (s->filter.len > 0)
+        json_add_raw(out, "filterSpecification", s->filter);
     put_text(out, "exportType",
              incremental ? TC_SLICE_LIT("INCREMENTAL_EXPORT") : TC_SLICE_LIT("FULL_EXPORT"));
-    tc_buf_append_str(out, "}");
+    json_close(out, "}");
 }
 
 /* ---- reading */

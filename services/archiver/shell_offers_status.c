@@ -3,6 +3,7 @@
  * Only the worker may access the intake, so it publishes the page under a lock for other threads.
  */
 #include "archiver/shell_offers_private.h"
+#include "core/json/json.h"
 
 #include <inttypes.h>
 
@@ -17,18 +18,6 @@ void offers__report_metrics(struct offers *o) {
                       (int64_t)__atomic_load_n(&o->queued_bytes, __ATOMIC_RELAXED));
 }
 
-/* Escape text for JSON. It may contain error messages from the object store. */
-static void append_text(struct tc_buf *json, const char *text) {
-    for (const char *c = text; *c; c++) {
-        if ((unsigned char)*c < ' ')
-            tc_buf_printf(json, "\\u%04x", (unsigned)*c);
-        else if (*c == '"' || *c == '\\')
-            tc_buf_printf(json, "\\%c", *c);
-        else
-            tc_buf_append_u8(json, (uint8_t)*c);
-    }
-}
-
 struct listing {
     struct tc_buf *json;
     size_t count;
@@ -38,12 +27,14 @@ static void list_group(void *user, const struct intake_group_status *g) {
     struct listing *l = user;
     if (l->count >= (g->problem[0] ? 2 : 1) * (size_t)OFFERS_STATUS_GROUPS_MAX)
         return;
-    tc_buf_printf(l->json,
-                  "%s{\"gid\":%" PRIu64 ",\"archived\":%" PRIu64 ",\"segments\":%" PRIu64
-                  ",\"last_ms\":%" PRIu64 ",\"problem\":\"",
-                  l->count++ ? "," : "", g->group_id, g->archived, g->segment_count, g->last_ms);
-    append_text(l->json, g->problem);
-    tc_buf_append_str(l->json, "\"}");
+    l->count++;
+    json_add_object(l->json, NULL);
+    json_add_u64(l->json, "gid", g->group_id);
+    json_add_u64(l->json, "archived", g->archived);
+    json_add_u64(l->json, "segments", g->segment_count);
+    json_add_u64(l->json, "last_ms", g->last_ms);
+    json_add_text(l->json, "problem", g->problem);
+    json_close(l->json, "}");
 }
 
 static void append_why(struct tc_buf *why, const struct offers *o,
@@ -68,12 +59,13 @@ void offers__refresh_status(struct offers *o, uint64_t now_ns, bool immediately)
     struct tc_buf json = {0}, why = {0};
     struct listing l = {.json = &json};
     append_why(&why, o, &late);
-    tc_buf_printf(&json, "{\"late_groups\":%zu,\"late_ms\":%" PRIu64 ",\"why\":\"", late.groups,
-                  late.ns / 1000000);
-    append_text(&json, late.groups ? o->late.why : "");
-    tc_buf_append_str(&json, "\",\"groups\":[");
+    json_begin(&json);
+    json_add_u64(&json, "late_groups", late.groups);
+    json_add_u64(&json, "late_ms", late.ns / 1000000);
+    json_add_text(&json, "why", late.groups ? o->late.why : "");
+    json_add_array(&json, "groups");
     intake_each_group(o->intake, list_group, &l);
-    tc_buf_append_str(&json, "]}");
+    json_close(&json, "]}");
     (void)pthread_mutex_lock(&o->lock);
     struct tc_buf old[2] = {o->status, o->why};
     o->status = json;

@@ -365,19 +365,21 @@ void shell_round_status(void *user, struct tc_buf *ret_json) {
     pthread_mutex_lock(&a->lock);
     const struct autoadmin_seen *seen = &a->seen;
     const struct plan_out *p = &seen->plan;
-    tc_buf_printf(ret_json,
-                  "{\"node\":\"%s\",\"holder\":%s,\"tables\":%u,\"halted\":\"%s\","
-                  "\"directory_version\":%llu,\"groups_unhealthy\":%u,\"groups_changing\":%u,"
-                  "\"groups_waiting\":%u,\"heal_halted\":\"%s\",\"blocked\":\"%s\","
-                  "\"blocked_gid\":%llu,\"orders_open\":%u,\"halted_node\":",
-                  a->daemon.node, seen->holder ? "true" : "false", seen->tables,
-                  p->halted ? p->halted : "", (unsigned long long)seen->directory_version,
-                  p->unhealthy_count, p->changing_count, p->waiting_count,
-                  p->heal_halted ? p->heal_halted : "", p->blocked ? p->blocked : "",
-                  (unsigned long long)p->blocked_group_id, seen->orders);
-    json_put_string(ret_json, tc_slice_str(seen->halt.node));
-    tc_buf_printf(ret_json, ",\"halted_zone\":");
-    json_put_string(ret_json, tc_slice_str(seen->halt.zone));
-    tc_buf_append_u8(ret_json, '}');
+    json_begin(ret_json);
+    json_add_text(ret_json, "node", a->daemon.node);
+    json_add_bool(ret_json, "holder", seen->holder);
+    json_add_u64(ret_json, "tables", seen->tables);
+    json_add_text(ret_json, "halted", p->halted ? p->halted : "");
+    json_add_u64(ret_json, "directory_version", seen->directory_version);
+    json_add_u64(ret_json, "groups_unhealthy", p->unhealthy_count);
+    json_add_u64(ret_json, "groups_changing", p->changing_count);
+    json_add_u64(ret_json, "groups_waiting", p->waiting_count);
+    json_add_text(ret_json, "heal_halted", p->heal_halted ? p->heal_halted : "");
+    json_add_text(ret_json, "blocked", p->blocked ? p->blocked : "");
+    json_add_u64(ret_json, "blocked_gid", p->blocked_group_id);
+    json_add_u64(ret_json, "orders_open", seen->orders);
+    json_add_text(ret_json, "halted_node", seen->halt.node);
+    json_add_text(ret_json, "halted_zone", seen->halt.zone);
+    json_close(ret_json, "}");
     pthread_mutex_unlock(&a->lock);
 }

@@ -1,11 +1,10 @@
+#include "core/json/json.h"
 #include "daemon/daemon.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "http/client/exchange.h"
 #include "metrics.h"
 #include "options.h"
 #include "shell_probe.h"
-
-#include <inttypes.h>
 
 struct canary {
     struct daemon daemon;
@@ -20,22 +19,25 @@ struct canary {
 static void append_probe(struct probe *p, struct tc_buf *json) {
     struct probe_state s = probe_state(p);
     uint64_t ago_ms = s.last_ok_ns ? (daemon_now_ns() - s.last_ok_ns) / 1000000U : 0;
-    tc_buf_printf(
-        json,
-        "{\"router\":\"%s\",\"ok\":%" PRIu64 ",\"failed\":%" PRIu64 ",\"inconsistent\":%" PRIu64
-        ",\"last_ok_ms_ago\":%" PRIu64 ",\"last_error\":\"%s\"}",
-        p->config.router, s.ok_count, s.failed_count, s.inconsistent_count, ago_ms, s.last_error);
+    json_add_object(json, NULL);
+    json_add_text(json, "router", p->config.router);
+    json_add_u64(json, "ok", s.ok_count);
+    json_add_u64(json, "failed", s.failed_count);
+    json_add_u64(json, "inconsistent", s.inconsistent_count);
+    json_add_u64(json, "last_ok_ms_ago", ago_ms);
+    json_add_text(json, "last_error", s.last_error);
+    json_close(json, "}");
 }
 
 static void append_status(void *user, struct tc_buf *ret_json) {
     struct canary *c = user;
-    tc_buf_printf(ret_json, "{\"node\":\"%s\",\"zone\":\"%s\",\"routers\":[", c->daemon.node,
-                  c->daemon.common.zone);
-    for (size_t i = 0; i < c->probe_count; i++) {
-        tc_buf_append_str(ret_json, i ? "," : "");
+    json_begin(ret_json);
+    json_add_text(ret_json, "node", c->daemon.node);
+    json_add_text(ret_json, "zone", c->daemon.common.zone);
+    json_add_array(ret_json, "routers");
+    for (size_t i = 0; i < c->probe_count; i++)
         append_probe(&c->probes[i], ret_json);
-    }
-    tc_buf_append_str(ret_json, "]}");
+    json_close(ret_json, "]}");
 }
 
 static void watch_probes(void *user) {

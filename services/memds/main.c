@@ -1,3 +1,4 @@
+#include "core/json/json.h"
 #include "daemon/daemon.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "memds/metrics.h"
@@ -26,11 +27,12 @@ static void append_status(void *user, struct tc_buf *ret_json) {
     struct memds *m = user;
     struct shell_view view;
     shell_view(m->shell, &view);
-    tc_buf_printf(ret_json,
-                  "{\"node\":\"%s\",\"warm\":%s,\"records\":%llu,\"tombstones\":%llu,"
-                  "\"root\":\"%016llx%016llx\"}",
-                  m->daemon.node, view.warm ? "true" : "false", (unsigned long long)view.records,
-                  (unsigned long long)view.tombstones, (unsigned long long)view.root_hi,
+    json_begin(ret_json);
+    json_add_text(ret_json, "node", m->daemon.node);
+    json_add_bool(ret_json, "warm", view.warm);
+    json_add_u64(ret_json, "records", view.records);
+    json_add_u64(ret_json, "tombstones", view.tombstones);
+    tc_buf_printf(ret_json, ",\"root\":\"%016llx%016llx\"}", (unsigned long long)view.root_hi,
                   (unsigned long long)view.root_lo);
 }
 

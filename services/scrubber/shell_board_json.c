@@ -1,25 +1,10 @@
 /* Formats the result board as JSON for the status page. */
-#include "base/encode.h"
+#include "core/json/json.h"
 #include "scrubber/shell_board_private.h"
-
-#include <inttypes.h>
 
 enum {
     CLEAN_RESULTS_MAX = 20000,
 };
-
-static void json_text(struct tc_buf *out, const char *text) {
-    tc_buf_append_u8(out, '"');
-    for (const char *c = text; *c; c++) {
-        if (*c == '"' || *c == '\\')
-            tc_buf_append_u8(out, '\\');
-        if ((unsigned char)*c < 0x20)
-            tc_buf_printf(out, "\\u%04x", (unsigned)(unsigned char)*c);
-        else
-            tc_buf_append_u8(out, (uint8_t)*c);
-    }
-    tc_buf_append_u8(out, '"');
-}
 
 static const char *state_name(Tercet__Pb__ScrubState s) {
     return s == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN     ? "clean"
@@ -37,34 +22,25 @@ static Tercet__Pb__ScrubState overall_state(const Tercet__Pb__ScrubGroup *g) {
 
 static void json_checks(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g) {
     for (size_t i = 0; i < g->n_checks; i++) {
-        tc_buf_printf(out, "%s{\"check\":\"%s\",\"state\":\"%s\",\"why\":", i ? "," : "",
-                      g->checks[i]->name, state_name(g->checks[i]->state));
-        json_text(out, g->checks[i]->why);
-        tc_buf_append_str(out, "}");
+        json_add_object(out, NULL);
+        json_add_text(out, "check", g->checks[i]->name);
+        json_add_text(out, "state", state_name(g->checks[i]->state));
+        json_add_text(out, "why", g->checks[i]->why);
+        json_close(out, "}");
     }
 }
 
 static void json_finding(struct tc_buf *out, const Tercet__Pb__ScrubFinding *f) {
-    tc_buf_printf(out, "{\"check\":\"%s\",\"copy\":", f->check);
-    json_text(out, f->copy);
-    tc_buf_append_str(out, ",\"what\":");
-    json_text(out, f->what);
+    json_add_object(out, NULL);
+    json_add_text(out, "check", f->check);
+    json_add_text(out, "copy", f->copy);
+    json_add_text(out, "what", f->what);
     if (f->table[0]) {
-        tc_buf_append_str(out, ",\"table\":");
-        json_text(out, f->table);
-        tc_buf_append_str(out, ",\"repair_from\":");
-        json_text(out, f->repair_from);
+        json_add_text(out, "table", f->table);
+        json_add_text(out, "repair_from", f->repair_from);
     }
-    tc_buf_append_str(out, ",\"key\":\"");
-    tc_hex_append(out, tc_slice(f->key.data, f->key.len));
-    tc_buf_append_str(out, "\"}");
-}
-
-static void json_findings(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g) {
-    for (size_t i = 0; i < g->n_findings; i++) {
-        tc_buf_append_str(out, i ? "," : "");
-        json_finding(out, g->findings[i]);
-    }
+    json_add_hex(out, "key", tc_slice(f->key.data, f->key.len));
+    json_close(out, "}");
 }
 
 /* Append the recent findings, oldest first. */
@@ -73,54 +49,63 @@ static void json_recent(struct tc_buf *out, const struct board *b) {
         b->recent_count > BOARD_RECENT_COUNT_MAX ? b->recent_count - BOARD_RECENT_COUNT_MAX : 0;
     for (uint64_t n = first; n < b->recent_count; n++) {
         const struct board_recent *r = &b->recent[n % BOARD_RECENT_COUNT_MAX];
-        tc_buf_printf(out, "%s{\"gid\":%" PRIu64 ",\"ms\":%" PRIu64 ",\"finding\":",
-                      n > first ? "," : "", r->group_id, r->ms);
+        json_add_object(out, NULL);
+        json_add_u64(out, "gid", r->group_id);
+        json_add_u64(out, "ms", r->ms);
+        json_add_key(out, "finding");
         if (r->finding)
             json_finding(out, r->finding);
         else
-            tc_buf_append_str(out, "null");
-        tc_buf_append_str(out, "}");
+            json_add_null(out, NULL);
+        json_close(out, "}");
     }
 }
 
 static void json_group(struct tc_buf *out, const Tercet__Pb__ScrubGroup *g, int depth) {
-    tc_buf_printf(out,
-                  "{\"gid\":%" PRIu64 ",\"table_id\":%" PRIu64
-                  ",\"depth\":\"%s\",\"state\":\"%s\",\"index\":%" PRIu64
-                  ",\"archive_index\":%" PRIu64 ",\"items\":%" PRIu64 ",\"pages\":%" PRIu64
-                  ",\"ended_ms\":%" PRIu64 ",\"checks\":[",
-                  g->group_id, g->table_id, board_depth_names[depth], state_name(overall_state(g)),
-                  g->index, g->archive_index, g->items, g->pages, g->ended_ms);
+    json_add_object(out, NULL);
+    json_add_u64(out, "gid", g->group_id);
+    json_add_u64(out, "table_id", g->table_id);
+    json_add_text(out, "depth", board_depth_names[depth]);
+    json_add_text(out, "state", state_name(overall_state(g)));
+    json_add_u64(out, "index", g->index);
+    json_add_u64(out, "archive_index", g->archive_index);
+    json_add_u64(out, "items", g->items);
+    json_add_u64(out, "pages", g->pages);
+    json_add_u64(out, "ended_ms", g->ended_ms);
+    json_add_array(out, "checks");
     json_checks(out, g);
-    tc_buf_append_str(out, "],\"findings\":[");
-    json_findings(out, g);
-    tc_buf_append_str(out, "]}");
+    json_close(out, "]");
+    json_add_array(out, "findings");
+    for (size_t i = 0; i < g->n_findings; i++)
+        json_finding(out, g->findings[i]);
+    json_close(out, "]}");
 }
 
 static void json_job(struct tc_buf *out, const struct board_job *job) {
     if (job->kind[0] == 0) {
-        tc_buf_append_str(out, "null");
+        json_add_null(out, NULL);
         return;
     }
-    tc_buf_printf(out, "{\"kind\":\"%s\",\"table\":", job->kind);
-    json_text(out, job->table);
-    tc_buf_printf(out, ",\"began_ms\":%" PRIu64 "}", job->began_ms);
+    json_begin(out);
+    json_add_text(out, "kind", job->kind);
+    json_add_text(out, "table", job->table);
+    json_add_u64(out, "began_ms", job->began_ms);
+    json_close(out, "}");
 }
 
 void board_json(struct board *b, struct tc_buf *ret_json) {
     size_t printed = 0, omitted = 0;
     pthread_mutex_lock(&b->lock);
-    tc_buf_printf(ret_json,
-                  "{\"quick_passes\":%" PRIu64 ",\"deep_passes\":%" PRIu64 ",\"problem\":",
-                  b->passes[SCRUB_QUICK], b->passes[SCRUB_DEEP]);
-    tc_buf_append_u8(&b->problem, 0);
-    b->problem.len--;
-    json_text(ret_json, (const char *)b->problem.data);
-    tc_buf_append_str(ret_json, ",\"job\":");
+    json_begin(ret_json);
+    json_add_u64(ret_json, "quick_passes", b->passes[SCRUB_QUICK]);
+    json_add_u64(ret_json, "deep_passes", b->passes[SCRUB_DEEP]);
+    json_add_string(ret_json, "problem", tc_buf_slice(&b->problem));
+    json_add_key(ret_json, "job");
     json_job(ret_json, &b->job);
-    tc_buf_printf(ret_json,
-                  ",\"scrubbers\":%zu,\"groups_due\":%zu,\"due_since_ms\":%" PRIu64 ",\"groups\":[",
-                  b->scrubbers, b->due_count, b->due_since_ms);
+    json_add_u64(ret_json, "scrubbers", b->scrubbers);
+    json_add_u64(ret_json, "groups_due", b->due_count);
+    json_add_u64(ret_json, "due_since_ms", b->due_since_ms);
+    json_add_array(ret_json, "groups");
     for (size_t i = 0; i < b->count; i++)
         for (int d = 0; d < BOARD_DEPTHS; d++) {
             const Tercet__Pb__ScrubGroup *g = b->rows[i].last[d];
@@ -131,11 +116,13 @@ void board_json(struct board *b, struct tc_buf *ret_json) {
                 omitted++;
                 continue;
             }
-            tc_buf_append_str(ret_json, printed++ ? "," : "");
+            printed++;
             json_group(ret_json, g, d);
         }
-    tc_buf_printf(ret_json, "],\"groups_omitted\":%zu,\"recent_findings\":[", omitted);
+    json_close(ret_json, "]");
+    json_add_u64(ret_json, "groups_omitted", omitted);
+    json_add_array(ret_json, "recent_findings");
     json_recent(ret_json, b);
-    tc_buf_append_str(ret_json, "]}");
+    json_close(ret_json, "]}");
     pthread_mutex_unlock(&b->lock);
 }

@@ -208,9 +208,11 @@ static void publish_state(struct planner *p) {
         daemon_metric_add_in(m->delivery_failures_total, e->name, NULL, 0);
         daemon_metric_add_in(m->batches_dropped_total, e->name, NULL, 0);
         daemon_metric_add_in(m->shards_lost_total, e->name, NULL, 0);
-        trigger_json_put(&p->status, "{\"name\":", e->name);
-        tc_buf_printf(&p->status, ",\"shards\":%zu,\"iterator_age_ms\":%" PRIu64 "}%s", s.leases,
-                      s.age_ms, e->next ? "," : "");
+        json_add_object(&p->status, NULL);
+        json_add_text(&p->status, "name", e->name);
+        json_add_u64(&p->status, "shards", s.leases);
+        json_add_u64(&p->status, "iterator_age_ms", s.age_ms);
+        json_close(&p->status, "}");
     }
     pthread_mutex_unlock(&p->status_lock);
     daemon_metric_sweep(m->iterator_age_seconds);

@@ -1,7 +1,6 @@
 #include "emit.h"
 
 #include "base/assert.h"
-#include "base/encode.h"
 #include "core/json/json.h"
 
 #include <math.h>
@@ -16,9 +15,7 @@ static _Thread_local struct writer {
     struct tc_buf *out; /* NULL: standard output */
     struct tc_buf text;
     size_t depth;
-    struct container {
-        bool is_array, has_values;
-    } open[DEPTH_MAX];
+    bool is_array[DEPTH_MAX];
 } writer;
 
 void emit_redirect(struct tc_buf *out) {
@@ -26,33 +23,23 @@ void emit_redirect(struct tc_buf *out) {
     writer = (struct writer){.out = out};
 }
 
-static void begin_value(const char *key, bool is_object) {
-    if (writer.depth == 0)
-        return;
-    struct container *parent = &writer.open[writer.depth - 1];
-    TC_ASSERT(parent->is_array == (key == NULL));
-    if (parent->has_values)
-        tc_buf_append_u8(&writer.text, ',');
-    parent->has_values = true;
-    if (key) {
-        json_put_string(&writer.text, tc_slice_str(key));
-        tc_buf_append_u8(&writer.text, ':');
-    } else if (is_object && writer.depth <= LINE_DEPTH_MAX) {
-        tc_buf_append_str(&writer.text, "\n ");
-    }
-}
-
 struct tc_buf *emit_raw(const char *key) {
     TC_ASSERT(writer.depth > 0);
-    begin_value(key, /* is_object= */ false);
+    TC_ASSERT(writer.is_array[writer.depth - 1] == (key == NULL));
+    if (key)
+        json_add_name(&writer.text, tc_slice_str(key));
+    else
+        json_add_key(&writer.text, NULL);
     return &writer.text;
 }
 
 static void open_container(const char *key, bool is_array) {
     TC_ASSERT(writer.depth < DEPTH_MAX);
-    begin_value(key, !is_array);
+    const bool begins_line = !key && !is_array && writer.depth <= LINE_DEPTH_MAX;
+    if (writer.depth > 0)
+        tc_buf_append_str(emit_raw(key), begins_line ? "\n " : "");
     tc_buf_append_u8(&writer.text, is_array ? '[' : '{');
-    writer.open[writer.depth++] = (struct container){.is_array = is_array};
+    writer.is_array[writer.depth++] = is_array;
 }
 
 void emit_object(const char *key) {
@@ -65,7 +52,7 @@ void emit_array(const char *key) {
 
 void emit_end(void) {
     TC_ASSERT(writer.depth > 0);
-    bool is_array = writer.open[--writer.depth].is_array;
+    bool is_array = writer.is_array[--writer.depth];
     tc_buf_append_str(&writer.text, !is_array ? "}" : writer.depth == 0 ? "\n]" : "]");
     if (writer.depth > 0)
         return;
@@ -86,10 +73,7 @@ void emit_slice(const char *key, struct tc_slice text) {
 }
 
 void emit_hex(const char *key, struct tc_slice bytes) {
-    struct tc_buf *out = emit_raw(key);
-    tc_buf_append_u8(out, '"');
-    tc_hex_append(out, bytes);
-    tc_buf_append_u8(out, '"');
+    json_add_hex(emit_raw(key), NULL, bytes);
 }
 
 void emit_uint(const char *key, uint64_t value) {

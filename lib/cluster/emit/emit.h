@@ -1,4 +1,4 @@
-/* The JSON writer for --json output and the console's views. It adds commas, quotes and escapes.
+/* Lays out and prints --json output and the console's views, using the writer of core/json.
  *
  * The `key` parameter is the name of a member of the enclosing object. Pass NULL for the outermost
  * value and for array elements. The document goes to standard output when its outermost container

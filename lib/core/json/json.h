@@ -1,4 +1,4 @@
-/* Strict JSON (RFC 8259): a one-pass pull reader, and helpers for writing.
+/* Strict JSON (RFC 8259): a one-pass pull reader, and a writer.
  *
  * The module does no I/O. The reader builds no tree, and allocates from the arena only for strings
  * with escapes. It rejects invalid UTF-8 (including surrogates and overlong forms), unpaired \u
@@ -90,9 +90,52 @@ TC_MUST_USE tc_err json_raw(struct json_reader *r, struct tc_slice *ret_text);
 /* Return TC_EINVAL if anything but whitespace remains. */
 TC_MUST_USE tc_err json_end(struct json_reader *r);
 
-/* Writing. The caller is responsible for commas. */
+/* ---- writing
+ *
+ * Each json_add function appends one member or element, preceded by a comma if it follows another.
+ * The last byte of `out` decides this, so the writer has no state and can continue literal text.
+ *
+ * `key` is a name chosen by the program and is not escaped. It is NULL for an array element and
+ * after json_add_name. Strings are escaped, but bytes above 0x7f are written as they are.
+ *
+ *    json_begin(out);
+ *    json_add_array(out, "zones");
+ *    json_add_text(out, NULL, zone);
+ *    json_close(out, "]}");
+ */
+
+/* Open an object without a comma, whatever `out` already holds. */
+static inline void json_begin(struct tc_buf *out) {
+    tc_buf_append_u8(out, '{');
+}
+
+/* Close one container for each bracket, innermost first. */
+static inline void json_close(struct tc_buf *out, const char *brackets) {
+    for (; *brackets; brackets++)
+        tc_buf_append_u8(out, (uint8_t)*brackets);
+}
+
+void json_add_object(struct tc_buf *out, const char *key);
+void json_add_array(struct tc_buf *out, const char *key);
+void json_add_string(struct tc_buf *out, const char *key, struct tc_slice text);
+void json_add_text(struct tc_buf *out, const char *key, const char *text);
+void json_add_hex(struct tc_buf *out, const char *key, struct tc_slice bytes);
+void json_add_u64(struct tc_buf *out, const char *key, uint64_t v);
+void json_add_i64(struct tc_buf *out, const char *key, int64_t v);
+void json_add_milli(struct tc_buf *out, const char *key, uint64_t v_milli);
+void json_add_bool(struct tc_buf *out, const char *key, bool v);
+void json_add_null(struct tc_buf *out, const char *key);
+/* Add a value that is already JSON. */
+void json_add_raw(struct tc_buf *out, const char *key, struct tc_slice json);
+/* Add a string unless it is empty. */
+void json_add_nonempty(struct tc_buf *out, const char *key, struct tc_slice text);
+/* Begin a member or element. The caller must then append exactly one value. */
+void json_add_key(struct tc_buf *out, const char *key);
+/* Like json_add_key, but escape the name. Use it for names that come from data. */
+void json_add_name(struct tc_buf *out, struct tc_slice name);
+
+/* These append a value alone, without a key or a comma. */
 void json_put_string(struct tc_buf *out, struct tc_slice text); /* quoted and escaped */
-void json_put_key(struct tc_buf *out, const char *name); /* appends "name": without escaping */
 void json_put_u64(struct tc_buf *out, uint64_t v);
 void json_put_i64(struct tc_buf *out, int64_t v);
 void json_put_milli(struct tc_buf *out, uint64_t v_milli); /* 1500 -> 1.5 */

@@ -67,6 +67,8 @@ TC_MUST_USE tc_err json_item_read_value(struct json_item *j, struct json_reader 
 /* Append a checked item or value as DynamoDB JSON. */
 void json_item_write(struct tc_buf *out, struct tc_slice item);
 void json_item_write_value(struct tc_buf *out, struct item_value v);
+/* Add a checked item as a member or element, like the json_add functions of json.h. */
+void json_add_item(struct tc_buf *out, const char *key, struct tc_slice item);
 
 /* Fill diag with DynamoDB's SerializationException for a value of the wrong JSON type. The value is
  * the reader's next one, and is not consumed. `wanted` is the expected Java type, such as "String",

@@ -90,3 +90,8 @@ void json_item_write_value(struct tc_buf *out, struct item_value v) {
 void json_item_write(struct tc_buf *out, struct tc_slice item) {
     put_attributes(out, item_iter(item));
 }
+
+void json_add_item(struct tc_buf *out, const char *key, struct tc_slice item) {
+    json_add_key(out, key);
+    json_item_write(out, item);
+}

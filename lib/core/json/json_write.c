@@ -77,12 +77,6 @@ void json_put_string(struct tc_buf *out, struct tc_slice text) {
     TC_ASSERT(out->len <= out->cap);
 }
 
-void json_put_key(struct tc_buf *out, const char *name) {
-    tc_buf_append_u8(out, '"');
-    tc_buf_append_str(out, name);
-    tc_buf_append(out, "\":", 2);
-}
-
 void json_put_u64(struct tc_buf *out, uint64_t v) {
     uint8_t text[U64_DIGITS_MAX];
     size_t at = sizeof text;
@@ -121,4 +115,84 @@ void json_put_base64(struct tc_buf *out, struct tc_slice bytes) {
     char *to = (char *)tc_buf_extend(out, len + 2);
     to[0] = to[len + 1] = '"';
     tc_base64_encode(bytes, to + 1);
+}
+
+/* ---- members and elements */
+
+void json_add_key(struct tc_buf *out, const char *key) {
+    const uint8_t last = out->len > 0 ? out->data[out->len - 1] : '[';
+    if (last != '{' && last != '[' && last != ':' && last != ',')
+        tc_buf_append_u8(out, ',');
+    if (key == NULL)
+        return;
+    tc_buf_append_u8(out, '"');
+    tc_buf_append_str(out, key);
+    tc_buf_append(out, "\":", 2);
+}
+
+void json_add_name(struct tc_buf *out, struct tc_slice name) {
+    json_add_string(out, NULL, name);
+    tc_buf_append_u8(out, ':');
+}
+
+void json_add_object(struct tc_buf *out, const char *key) {
+    json_add_key(out, key);
+    tc_buf_append_u8(out, '{');
+}
+
+void json_add_array(struct tc_buf *out, const char *key) {
+    json_add_key(out, key);
+    tc_buf_append_u8(out, '[');
+}
+
+void json_add_string(struct tc_buf *out, const char *key, struct tc_slice text) {
+    json_add_key(out, key);
+    json_put_string(out, text);
+}
+
+void json_add_text(struct tc_buf *out, const char *key, const char *text) {
+    json_add_key(out, key);
+    json_put_string(out, tc_slice_str(text));
+}
+
+void json_add_hex(struct tc_buf *out, const char *key, struct tc_slice bytes) {
+    json_add_key(out, key);
+    tc_buf_append_u8(out, '"');
+    tc_hex_append(out, bytes);
+    tc_buf_append_u8(out, '"');
+}
+
+void json_add_u64(struct tc_buf *out, const char *key, uint64_t v) {
+    json_add_key(out, key);
+    json_put_u64(out, v);
+}
+
+void json_add_i64(struct tc_buf *out, const char *key, int64_t v) {
+    json_add_key(out, key);
+    json_put_i64(out, v);
+}
+
+void json_add_milli(struct tc_buf *out, const char *key, uint64_t v_milli) {
+    json_add_key(out, key);
+    json_put_milli(out, v_milli);
+}
+
+void json_add_bool(struct tc_buf *out, const char *key, bool v) {
+    json_add_key(out, key);
+    json_put_bool(out, v);
+}
+
+void json_add_null(struct tc_buf *out, const char *key) {
+    json_add_key(out, key);
+    tc_buf_append_str(out, "null");
+}
+
+void json_add_raw(struct tc_buf *out, const char *key, struct tc_slice json) {
+    json_add_key(out, key);
+    tc_buf_append_slice(out, json);
+}
+
+void json_add_nonempty(struct tc_buf *out, const char *key, struct tc_slice text) {
+    if (text.len > 0)
+        json_add_string(out, key, text);
 }

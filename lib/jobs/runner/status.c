@@ -2,8 +2,6 @@
 #include "core/json/json.h"
 #include "jobs/runner/runner_private.h"
 
-#include <inttypes.h>
-
 enum {
     UNREACHABLE_MS = 10000, /* longer than an election in the system group */
     LISTED_MAX = 100,       /* waiting jobs in /status */
@@ -50,25 +48,24 @@ struct jobs_stats jobs_stats(struct job_runner *r) {
 }
 
 /* Append the job as a JSON object, without the closing brace. */
-static void json_job(struct tc_buf *out, const struct job *job, bool first) {
-    tc_buf_printf(out, "%s{\"kind\":\"%s\",\"record\":", first ? "" : ",",
-                  jobs__kinds[job->kind].name);
-    json_put_string(out, tc_slice_str(job->name));
-    tc_buf_append_str(out, ",\"table\":");
-    json_put_string(out, tc_slice_str(job->step.table));
-    tc_buf_printf(out, ",\"step\":\"%s\",\"failures\":%" PRIu32 ",\"stalled_ms\":%" PRIu64,
-                  job->step.need == JOB_NEED_QUICK ? "quick" : "long", job->failures,
-                  job_stalled_ms(job, jobs__mono_ms()));
+static void json_job(struct tc_buf *out, const struct job *job) {
+    json_add_object(out, NULL);
+    json_add_text(out, "kind", jobs__kinds[job->kind].name);
+    json_add_text(out, "record", job->name);
+    json_add_text(out, "table", job->step.table);
+    json_add_text(out, "step", job->step.need == JOB_NEED_QUICK ? "quick" : "long");
+    json_add_u64(out, "failures", job->failures);
+    json_add_u64(out, "stalled_ms", job_stalled_ms(job, jobs__mono_ms()));
 }
 
 static void json_running(const struct job_runner *r, struct tc_buf *out) {
-    size_t listed = 0;
     for (size_t i = 0; i < r->worker_count; i++) {
         const struct jobs *j = r->workers[i];
         if (j->began_ms == 0)
             continue;
-        json_job(out, j->job, listed++ == 0);
-        tc_buf_printf(out, ",\"began_ms\":%" PRIu64 "}", j->began_ms);
+        json_job(out, j->job);
+        json_add_u64(out, "began_ms", j->began_ms);
+        json_close(out, "}");
     }
 }
 
@@ -87,19 +84,23 @@ static void json_waiting(const struct job_runner *r, struct tc_buf *out) {
         for (const struct job *job; listed < LISTED_MAX && (job = each_job(r, &at)) != NULL;) {
             if ((job->failures > 0) != failing || is_running(r, job))
                 continue;
-            json_job(out, job, listed++ == 0);
-            tc_buf_append_u8(out, '}');
+            json_job(out, job);
+            listed++;
+            json_close(out, "}");
         }
     }
 }
 
 void jobs_status(struct job_runner *r, struct tc_buf *ret_json) {
     pthread_mutex_lock(&r->lock);
-    tc_buf_printf(ret_json, "{\"workers\":%zu,\"waiting_count\":%" PRIu64 ",\"running\":[",
-                  r->queue.workers[JOB_NEED_LONG], compute_stats(r).waiting);
+    json_begin(ret_json);
+    json_add_u64(ret_json, "workers", r->queue.workers[JOB_NEED_LONG]);
+    json_add_u64(ret_json, "waiting_count", compute_stats(r).waiting);
+    json_add_array(ret_json, "running");
     json_running(r, ret_json);
-    tc_buf_append_str(ret_json, "],\"waiting\":[");
+    json_close(ret_json, "]");
+    json_add_array(ret_json, "waiting");
     json_waiting(r, ret_json);
-    tc_buf_append_str(ret_json, "]}");
+    json_close(ret_json, "]}");
     pthread_mutex_unlock(&r->lock);
 }

@@ -4,7 +4,6 @@
 #include "base/hash.h"
 #include "stream/trigger/json.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -42,12 +41,16 @@ static bool copy_optional(struct tc_slice object, const char *name, char *ret_te
 
 void trigger_put_describe(struct tc_buf *out, const char *arn, const char *after,
                           const char *parent) {
-    trigger_json_put(out, "{\"StreamArn\":", arn);
+    json_begin(out);
+    json_add_text(out, "StreamArn", arn);
     if (after[0])
-        trigger_json_put(out, ",\"ExclusiveStartShardId\":", after);
-    if (parent[0])
-        trigger_json_put(out, ",\"ShardFilter\":{\"Type\":\"CHILD_SHARDS\",\"ShardId\":", parent);
-    tc_buf_append_str(out, parent[0] ? "}}" : "}");
+        json_add_text(out, "ExclusiveStartShardId", after);
+    if (parent[0]) {
+        json_add_object(out, "ShardFilter");
+        json_add_text(out, "Type", "CHILD_SHARDS");
+        json_add_text(out, "ShardId", parent);
+    }
+    json_close(out, parent[0] ? "}}" : "}");
 }
 
 static bool parse_shard(struct tc_slice json, struct trigger_shard_info *ret) {
@@ -79,17 +82,19 @@ tc_err trigger_parse_listing(struct tc_slice response, struct trigger_listing *r
 
 void trigger_put_locate(struct tc_buf *out, const char *arn, const char *shard_id,
                         const struct trigger_position *position) {
-    trigger_json_put(out, "{\"StreamArn\":", arn);
-    trigger_json_put(out, ",\"ShardId\":", shard_id);
-    tc_buf_append_str(out, ",\"ShardIteratorType\":");
-    if (position->after.text[0])
-        trigger_json_put(out,
-                         "\"AFTER_SEQUENCE_NUMBER\",\"SequenceNumber\":", position->after.text);
-    else if (position->latest)
-        tc_buf_append_str(out, "\"LATEST\"");
-    else
-        tc_buf_printf(out, "\"AT_TIMESTAMP\",\"Timestamp\":%" PRIu64, position->time_s);
-    tc_buf_append_str(out, "}");
+    json_begin(out);
+    json_add_text(out, "StreamArn", arn);
+    json_add_text(out, "ShardId", shard_id);
+    if (position->after.text[0]) {
+        json_add_text(out, "ShardIteratorType", "AFTER_SEQUENCE_NUMBER");
+        json_add_text(out, "SequenceNumber", position->after.text);
+    } else if (position->latest) {
+        json_add_text(out, "ShardIteratorType", "LATEST");
+    } else {
+        json_add_text(out, "ShardIteratorType", "AT_TIMESTAMP");
+        json_add_u64(out, "Timestamp", position->time_s);
+    }
+    json_close(out, "}");
 }
 
 tc_err trigger_parse_iterator(struct tc_slice response, char ret_iterator[TRIGGER_ITERATOR_BYTES]) {
@@ -120,8 +125,9 @@ bool trigger_is_gap_end_unknown(struct tc_slice response) {
 }
 
 void trigger_put_read(struct tc_buf *out, const char *iterator) {
-    trigger_json_put(out, "{\"ShardIterator\":", iterator);
-    tc_buf_append_str(out, "}");
+    json_begin(out);
+    json_add_text(out, "ShardIterator", iterator);
+    json_close(out, "}");
 }
 
 /* Append `width` decimal digits to *value, padding `digits` with zeros on the right. */

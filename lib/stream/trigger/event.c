@@ -30,17 +30,18 @@ struct tc_slice trigger_respell_identity(struct tc_slice record, struct tc_arena
 void trigger_put_record(struct tc_buf *out, const struct trigger_record *r, const char *arn) {
     TC_ASSERT(r->json.len > 2 && r->json.data[r->json.len - 1] == '}');
     tc_buf_append(out, r->json.data, r->json.len - 1);
-    trigger_json_put(out, ",\"eventSourceARN\":", arn);
-    tc_buf_append_str(out, "}");
+    json_add_text(out, "eventSourceARN", arn);
+    json_close(out, "}");
 }
 
 void trigger_put_event(struct tc_buf *out, struct trigger_batch batch, const char *arn) {
-    tc_buf_append_str(out, "{\"Records\":[");
+    json_begin(out);
+    json_add_array(out, "Records");
     for (size_t i = 0; i < batch.count; i++) {
-        tc_buf_append_str(out, i ? "," : "");
+        json_add_key(out, NULL);
         trigger_put_record(out, &batch.records[i], arn);
     }
-    tc_buf_append_str(out, "]}");
+    json_close(out, "]}");
 }
 
 /* An identifier that is not in the batch gives 0, so that the whole batch fails. */
@@ -82,14 +83,12 @@ size_t trigger_webhook_acknowledged(struct tc_slice response, struct trigger_bat
 
 /* ---- Kinesis */
 
-/* Append a member of `object` and a comma. Returns false if there is no such member. */
+/* Add a member of `object`. Returns false if there is no such member. */
 static bool copy_member(struct tc_buf *out, struct tc_slice object, const char *name) {
     struct tc_slice value = trigger_json_get(object, name);
     if (value.len == 0)
         return false;
-    json_put_key(out, name);
-    tc_buf_append_slice(out, value);
-    tc_buf_append_str(out, ",");
+    json_add_raw(out, name, value);
     return true;
 }
 
@@ -97,21 +96,24 @@ static void put_kinesis_data(struct tc_buf *out, const struct trigger_record *r,
                              const struct trigger_kinesis_format *format) {
     static const char *const outer[] = {"awsRegion", "eventID", "eventName"};
     static const char *const inner[] = {"Keys", "NewImage", "OldImage", "SizeBytes"};
-    tc_buf_append_str(out, "{");
+    json_begin(out);
     for (size_t i = 0; i < sizeof outer / sizeof *outer; i++)
         (void)copy_member(out, r->json, outer[i]);
     if (!copy_member(out, r->json, "userIdentity"))
-        tc_buf_append_str(out, "\"userIdentity\":null,");
-    trigger_json_put(out, "\"recordFormat\":\"application/json\",\"tableName\":", format->table);
-    tc_buf_append_str(out, ",\"dynamodb\":{");
+        json_add_null(out, "userIdentity");
+    json_add_text(out, "recordFormat", "application/json");
+    json_add_text(out, "tableName", format->table);
+    json_add_object(out, "dynamodb");
     struct tc_slice change = trigger_json_get(r->json, "dynamodb");
     for (size_t i = 0; i < sizeof inner / sizeof *inner; i++)
         (void)copy_member(out, change, inner[i]);
     if (format->microseconds)
-        tc_buf_append_str(out, "\"ApproximateCreationDateTimePrecision\":\"MICROSECOND\",");
-    json_put_key(out, "ApproximateCreationDateTime");
-    json_put_u64(out, format->microseconds ? r->time_us : r->time_us / 1000);
-    tc_buf_append_str(out, "},\"eventSource\":\"aws:dynamodb\"}");
+        json_add_text(out, "ApproximateCreationDateTimePrecision", "MICROSECOND");
+    json_add_u64(out, "ApproximateCreationDateTime",
+                 format->microseconds ? r->time_us : r->time_us / 1000);
+    json_close(out, "}");
+    json_add_text(out, "eventSource", "aws:dynamodb");
+    json_close(out, "}");
 }
 
 void trigger_put_kinesis(struct tc_buf *out, struct trigger_batch batch,
@@ -119,23 +121,20 @@ void trigger_put_kinesis(struct tc_buf *out, struct trigger_batch batch,
     struct tc_buf data = {0};
     /* Only the ARN selects the account, but some compatible servers know only the name. Tercet's
      * own account does not exist in AWS, so it stands for the account of the access key. */
-    tc_buf_append_u8(out, '{');
-    if (strstr(format->arn, ":000000000000:stream/") == NULL) {
-        trigger_json_put(out, "\"StreamARN\":", format->arn);
-        tc_buf_append_u8(out, ',');
-    }
-    tc_buf_append_str(out, "\"StreamName\":");
-    json_put_string(out, trigger_kinesis_arn(format->arn).stream);
-    tc_buf_append_str(out, ",\"Records\":[");
+    json_begin(out);
+    if (strstr(format->arn, ":000000000000:stream/") == NULL)
+        json_add_text(out, "StreamARN", format->arn);
+    json_add_string(out, "StreamName", trigger_kinesis_arn(format->arn).stream);
+    json_add_array(out, "Records");
     for (size_t i = 0; i < batch.count; i++) {
         tc_buf_clear(&data);
         put_kinesis_data(&data, &batch.records[i], format);
         tc_buf_printf(out, "%s{\"PartitionKey\":\"%016" PRIX64 "\",\"Data\":", i ? "," : "",
                       batch.records[i].key_hash);
         json_put_base64(out, tc_buf_slice(&data));
-        tc_buf_append_str(out, "}");
+        json_close(out, "}");
     }
-    tc_buf_append_str(out, "]}");
+    json_close(out, "]}");
     tc_buf_deinit(&data);
 }
 
@@ -177,15 +176,19 @@ void trigger_put_failure(struct tc_buf *out, struct trigger_batch batch,
     const struct trigger_record *first = batch.records, *last = first + batch.count - 1;
     uint64_t id = tc_hash64(tc_slice_str(first->sequence.text), tc_hash64(tc_slice_str(f->arn), 0));
     tc_buf_printf(out, "{\"requestContext\":{\"requestId\":\"%016" PRIx64 "\"", id);
-    trigger_json_put(out, ",\"functionArn\":", f->trigger);
-    trigger_json_put(out, ",\"condition\":", f->condition);
-    tc_buf_printf(out, ",\"approximateInvokeCount\":%" PRIu32 "},\"version\":\"1.0\"", f->attempts);
+    json_add_text(out, "functionArn", f->trigger);
+    json_add_text(out, "condition", f->condition);
+    json_add_u64(out, "approximateInvokeCount", f->attempts);
+    json_close(out, "}");
+    json_add_text(out, "version", "1.0");
     put_time(out, "timestamp", f->wall_ms / 1000);
-    trigger_json_put(out, ",\"DDBStreamBatchInfo\":{\"shardId\":", f->shard_id);
-    trigger_json_put(out, ",\"startSequenceNumber\":", first->sequence.text);
-    trigger_json_put(out, ",\"endSequenceNumber\":", last->sequence.text);
+    json_add_object(out, "DDBStreamBatchInfo");
+    json_add_text(out, "shardId", f->shard_id);
+    json_add_text(out, "startSequenceNumber", first->sequence.text);
+    json_add_text(out, "endSequenceNumber", last->sequence.text);
     put_time(out, "approximateArrivalOfFirstRecord", first->time_us / 1000000);
     put_time(out, "approximateArrivalOfLastRecord", last->time_us / 1000000);
-    trigger_json_put(out, ",\"streamArn\":", f->arn);
-    tc_buf_printf(out, ",\"batchSize\":%zu}}", batch.count);
+    json_add_text(out, "streamArn", f->arn);
+    json_add_u64(out, "batchSize", batch.count);
+    json_close(out, "}}");
 }

@@ -61,8 +61,3 @@ bool trigger_json_copy(struct tc_slice value, char *ret_text, size_t size) {
     tc_arena_deinit(&arena);
     return valid;
 }
-
-void trigger_json_put(struct tc_buf *out, const char *before, const char *text) {
-    tc_buf_append_str(out, before);
-    json_put_string(out, tc_slice_str(text));
-}

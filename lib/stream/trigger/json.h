@@ -31,7 +31,4 @@ struct trigger_json_cursor {
 struct trigger_json_cursor trigger_json_open(struct tc_slice container, struct tc_arena *arena);
 bool trigger_json_next(struct trigger_json_cursor *c);
 
-/* Append `before` as it is, and then `text` as a JSON string. */
-void trigger_json_put(struct tc_buf *out, const char *before, const char *text);
-
 #endif

@@ -28,8 +28,9 @@ int trigger_key_compare(const void *a, const void *b) {
 
 static void put_string(struct tc_buf *out, const char *before, const char *text) {
     tc_buf_append_str(out, before);
-    trigger_json_put(out, "{\"S\":", text);
-    tc_buf_append_str(out, "}");
+    json_begin(out);
+    json_add_text(out, "S", text);
+    json_close(out, "}");
 }
 
 static void put_hex(struct tc_buf *out, const char *before, uint64_t value) {
@@ -60,20 +61,21 @@ void trigger_put_save(struct tc_buf *out, const struct trigger_key *key,
     put_string(out, ",\"checkpoint\":", lease->checkpoint.text);
     put_string(out, ",\"state\":", lease->finished ? "finished" : "open");
     if (expected) {
-        trigger_json_put(out, "},\"ConditionExpression\":",
-                         expected->token ? "#t = :old OR #t = :new"
-                                         : "attribute_not_exists(#t) OR #t = :new");
+        json_close(out, "}");
+        json_add_text(out, "ConditionExpression",
+                      expected->token ? "#t = :old OR #t = :new"
+                                      : "attribute_not_exists(#t) OR #t = :new");
         tc_buf_append_str(out, ",\"ExpressionAttributeNames\":{\"#t\":\"token\"}");
         put_hex(out, ",\"ExpressionAttributeValues\":{\":new\":", lease->token);
         if (expected->token)
             put_hex(out, ",\":old\":", expected->token);
     }
-    tc_buf_append_str(out, "}}");
+    json_close(out, "}}");
 }
 
 void trigger_put_delete(struct tc_buf *out, const struct trigger_key *key) {
     put_key(out, REQUEST ",\"Key\":{\"id\":", key);
-    tc_buf_append_str(out, "}}");
+    json_close(out, "}}");
 }
 
 void trigger_put_scan(struct tc_buf *out, struct tc_slice after) {

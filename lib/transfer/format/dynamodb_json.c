@@ -192,7 +192,7 @@ static tc_err read_names(struct transfer_json *j, struct json_reader *r, struct 
     struct tc_buf typed = {0};
     struct tc_slice placeholder, name = TC_SLICE_EMPTY;
     tc_err err = json_object_begin(r);
-    tc_buf_append_u8(&typed, '{');
+    json_begin(&typed);
     while (err == TC_OK && transfer_next_member(r, &placeholder)) {
         err = json_string(r, &name);
         if (err != TC_OK)
@@ -201,9 +201,9 @@ static tc_err read_names(struct transfer_json *j, struct json_reader *r, struct 
         json_put_string(&typed, placeholder);
         tc_buf_append_str(&typed, ":{\"S\":");
         json_put_string(&typed, name);
-        tc_buf_append_u8(&typed, '}');
+        json_close(&typed, "}");
     }
-    tc_buf_append_u8(&typed, '}');
+    json_close(&typed, "}");
     struct json_reader item = json_reader(tc_buf_slice(&typed), &j->arena, LINE_DEPTH);
     err = err == TC_OK ? read_image(j, &item, "ExpressionAttributeNames", ret)
                        : reject_line(j, "ExpressionAttributeNames must be an object of strings");
@@ -261,9 +261,7 @@ tc_err transfer_json_read_put(struct transfer_json *j, struct tc_slice line,
 static void write_image(struct tc_buf *out, const char *name, struct tc_slice item) {
     if (item.len == 0)
         return;
-    tc_buf_append_u8(out, ',');
-    json_put_key(out, name);
-    json_item_write(out, item);
+    json_add_item(out, name, item);
 }
 
 void transfer_json_write(struct tc_buf *out, const struct transfer_record *r) {

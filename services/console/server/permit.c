@@ -62,12 +62,10 @@ static struct permit parse_permit(unsigned status, struct tc_slice response,
 
 static const struct permit *ask_router(const struct question *q, struct tc_arena *arena) {
     struct tc_buf body = {0}, response = {0};
-    tc_buf_append_u8(&body, '{');
-    if (q->table) {
-        json_put_key(&body, "TableName");
-        json_put_string(&body, tc_slice_str(q->table));
-    }
-    tc_buf_append_u8(&body, '}');
+    json_begin(&body);
+    if (q->table)
+        json_add_text(&body, "TableName", q->table);
+    json_close(&body, "}");
     const struct upstream_call call = {.request = {"dynamodb", q->target, tc_buf_slice(&body)},
                                        .is_check = true,
                                        .response = &response};

@@ -38,13 +38,11 @@ static bool may_view_cluster(struct access_request *a) {
 void access_console_respond(struct access_request *a, struct route_table *table) {
     TC_ASSERT(a->req->op->op == API_OP_CONSOLE && a->is_declared && a->denied == NULL);
     struct tc_buf *out = a->req->out;
-    tc_buf_append_str(out, "{\"Arn\":");
-    json_put_string(out, access__principal(a, a->caller));
+    json_begin(out);
+    json_add_string(out, "Arn", access__principal(a, a->caller));
     if (a->needs && a->needs->uses_record) {
-        tc_buf_append_str(out, ",\"MayScan\":");
-        json_put_bool(out, may_scan(a, table));
-        tc_buf_append_str(out, ",\"MayViewCluster\":");
-        json_put_bool(out, may_view_cluster(a));
+        json_add_bool(out, "MayScan", may_scan(a, table));
+        json_add_bool(out, "MayViewCluster", may_view_cluster(a));
     }
-    tc_buf_append_u8(out, '}');
+    json_close(out, "}");
 }

@@ -77,17 +77,14 @@ enum api_error access_explain_begin(struct access_request *a, struct tc_buf *ret
 void access_explain_end(struct access_request *a) {
     struct access_explaining *x = a->explaining;
     struct tc_buf *out = a->req->out;
-    tc_buf_append_str(out, "{\"Allowed\":");
-    json_put_bool(out, a->denied == NULL && a->invalid_statement.len == 0);
-    tc_buf_append_str(out, ",\"Principal\":");
-    json_put_string(out, x->principal->principal.arn);
-    if (a->denied || a->invalid_statement.len > 0) {
-        tc_buf_append_str(out, ",\"Message\":");
-        json_put_string(out, a->denied ? a->denied->denial : a->invalid_statement);
-    }
-    tc_buf_append_str(out, ",\"Checks\":[");
+    json_begin(out);
+    json_add_bool(out, "Allowed", a->denied == NULL && a->invalid_statement.len == 0);
+    json_add_string(out, "Principal", x->principal->principal.arn);
+    if (a->denied || a->invalid_statement.len > 0)
+        json_add_string(out, "Message", a->denied ? a->denied->denial : a->invalid_statement);
+    json_add_array(out, "Checks");
     tc_buf_append_slice(out, tc_buf_slice(&x->checks));
-    tc_buf_append_str(out, "]}");
+    json_close(out, "]}");
     tc_buf_deinit(&x->checks);
     iam_caller_free(x->principal);
     a->caller = a->req->caller;

@@ -6,15 +6,6 @@
 #include "router/api/api_write.h"
 #include "schema/arn.h"
 
-/* Append a comma, unless this is the first member or element. */
-void api__comma(struct tc_buf *out);
-void api__member(struct tc_buf *out, const char *name);
-void api__key(struct tc_buf *out, struct tc_slice name);
-void api__member_string(struct tc_buf *out, const char *name, struct tc_slice value);
-void api__member_u64(struct tc_buf *out, const char *name, uint64_t value);
-void api__member_item(struct tc_buf *out, const char *name, struct tc_slice item);
-/* Write a time as Unix seconds with three decimals. */
-void api__member_time(struct tc_buf *out, const char *name, uint64_t unix_ms);
 void api__member_arn(struct tc_buf *out, const char *name, struct api_arn arn);
 /* The ConsumedCapacity member of a single-table operation. */
 void api__member_consumed(struct tc_buf *out, struct api_consumed consumed);

@@ -42,9 +42,7 @@ static void put_field(struct tc_buf *out, const char *name, struct tc_slice valu
         else
             at += width;
     }
-    tc_buf_append_u8(out, ',');
-    json_put_key(out, name);
-    json_put_string(out, tc_slice(text, len));
+    json_add_string(out, name, tc_slice(text, len));
 }
 
 static void put_text(struct tc_buf *out, const char *name, const char *value) {

@@ -14,7 +14,7 @@ add_library(engine_mutants STATIC ${engine_sources})
 target_compile_options(engine_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(engine_mutants PRIVATE _GNU_SOURCE PUBLIC TC_MUTANTS)
 target_link_libraries(engine_mutants PUBLIC proto engine_system engine_addrbook core_heal core_heat core_fair core_paxos core_quorum core_expr
-    engine_archive core_global core_stream core_txn core_index core_item core_key core_bucket core_disk core_clocks core_entry crypto base)
+    engine_archive core_global core_stream core_txn core_index core_item core_json core_key core_bucket core_disk core_clocks core_entry crypto base)
 
 tc_library(sim_store SOURCES ${sim_store_sources} LINK ${sim_store_links} ${store_links})
 

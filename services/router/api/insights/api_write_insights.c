@@ -11,26 +11,25 @@ enum {
 };
 
 static void begin_summary(struct tc_buf *out, const struct api_insights_description *d) {
-    tc_buf_append_u8(out, '{');
-    api__member_string(out, "TableName", d->table_name);
+    json_begin(out);
+    json_add_string(out, "TableName", d->table_name);
     if (d->index_name.data)
-        api__member_string(out, "IndexName", d->index_name);
+        json_add_string(out, "IndexName", d->index_name);
 }
 
 static void end_summary(struct tc_buf *out, const struct api_insights_description *d,
                         const char *status) {
     static const char *const modes[] = {"", "ACCESSED_AND_THROTTLED_KEYS", "THROTTLED_KEYS"};
     TC_ASSERT(d->mode <= API_INSIGHTS_THROTTLED);
-    api__member_string(out, "ContributorInsightsStatus", tc_slice_str(status));
+    json_add_text(out, "ContributorInsightsStatus", status);
     if (d->mode)
-        api__member_string(out, "ContributorInsightsMode", tc_slice_str(modes[d->mode]));
-    tc_buf_append_u8(out, '}');
+        json_add_text(out, "ContributorInsightsMode", modes[d->mode]);
+    json_close(out, "}");
 }
 
 void api_write_insights(struct tc_buf *out, const struct api_insights_description *d,
                         const char *status) {
-    if (out->len)
-        api__comma(out);
+    json_add_key(out, NULL);
     begin_summary(out, d);
     end_summary(out, d, status);
 }
@@ -51,14 +50,12 @@ static void write_rule(struct tc_buf *out, const struct api_insights_description
         tc_buf_append(&name, d->index_name.data, index);
     }
     tc_buf_printf(&name, "-%" PRIu64, d->changed_ms);
-    api__comma(out);
-    json_put_string(out, tc_buf_slice(&name));
+    json_add_string(out, NULL, tc_buf_slice(&name));
     tc_buf_deinit(&name);
 }
 
 static void write_rules(struct tc_buf *out, const struct api_insights_description *d) {
-    api__member(out, "ContributorInsightsRuleList");
-    tc_buf_append_u8(out, '[');
+    json_add_array(out, "ContributorInsightsRuleList");
     if (d->mode == API_INSIGHTS_ALL)
         write_rule(out, d, "PKC"); /* partition keys by consumed capacity */
     if (d->mode == API_INSIGHTS_ALL && d->has_sort_key)
@@ -66,7 +63,7 @@ static void write_rules(struct tc_buf *out, const struct api_insights_descriptio
     write_rule(out, d, "PKT");     /* throttled */
     if (d->has_sort_key)
         write_rule(out, d, "SKT");
-    tc_buf_append_u8(out, ']');
+    json_close(out, "]");
 }
 
 void api_write_insights_description(struct tc_buf *out, const struct api_insights_description *d) {
@@ -74,19 +71,18 @@ void api_write_insights_description(struct tc_buf *out, const struct api_insight
     if (d->mode)
         write_rules(out, d);
     if (d->changed_ms)
-        api__member_time(out, "LastUpdateDateTime", d->changed_ms);
+        json_add_milli(out, "LastUpdateDateTime", d->changed_ms);
     end_summary(out, d, d->mode ? "ENABLED" : "DISABLED");
 }
 
 void api_write_insights_begin(struct tc_buf *out) {
-    tc_buf_append_u8(out, '{');
-    api__member(out, "ContributorInsightsSummaries");
-    tc_buf_append_u8(out, '[');
+    json_begin(out);
+    json_add_array(out, "ContributorInsightsSummaries");
 }
 
 void api_write_insights_end(struct tc_buf *out, struct tc_slice next_token) {
-    tc_buf_append_u8(out, ']');
+    json_close(out, "]");
     if (next_token.data)
-        api__member_string(out, "NextToken", next_token);
-    tc_buf_append_u8(out, '}');
+        json_add_string(out, "NextToken", next_token);
+    json_close(out, "}");
 }

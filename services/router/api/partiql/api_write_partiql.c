@@ -4,13 +4,13 @@
 
 void api_write_statement_end(struct tc_buf *out, struct tc_slice next_token,
                              struct tc_slice last_key, struct api_consumed consumed) {
-    tc_buf_append_u8(out, ']');
+    json_close(out, "]");
     if (next_token.len > 0)
-        api__member_string(out, "NextToken", next_token);
+        json_add_string(out, "NextToken", next_token);
     if (last_key.len > 0)
-        api__member_item(out, "LastEvaluatedKey", last_key);
+        json_add_item(out, "LastEvaluatedKey", last_key);
     api__member_consumed(out, consumed);
-    tc_buf_append_u8(out, '}');
+    json_close(out, "}");
 }
 
 static const char *code_of(enum api_error error) {
@@ -30,17 +30,15 @@ static const char *code_of(enum api_error error) {
 }
 
 void api_write_statement_response(struct tc_buf *out, const struct api_statement_response *r) {
-    api__comma(out);
-    tc_buf_append_u8(out, '{');
+    json_add_object(out, NULL);
     if (r->error != API_VALIDATION)
-        api__member_string(out, "TableName", r->table_name);
+        json_add_string(out, "TableName", r->table_name);
     if (r->error != API_OK) {
-        api__member(out, "Error");
-        tc_buf_append_u8(out, '{');
-        api__member_string(out, "Code", tc_slice_str(code_of(r->error)));
-        api__member_string(out, "Message", r->message);
+        json_add_object(out, "Error");
+        json_add_text(out, "Code", code_of(r->error));
+        json_add_string(out, "Message", r->message);
     }
     if (r->item.len > 0)
-        api__member_item(out, "Item", r->item);
+        json_add_item(out, "Item", r->item);
     tc_buf_append_str(out, r->error != API_OK ? "}}" : "}");
 }

@@ -6,10 +6,9 @@ static void write_override(struct tc_buf *out, const char *name, const char *mem
                            uint64_t units) {
     if (units == 0)
         return;
-    api__member(out, name);
-    tc_buf_append_u8(out, '{');
-    api__member_u64(out, member, units);
-    tc_buf_append_u8(out, '}');
+    json_add_object(out, name);
+    json_add_u64(out, member, units);
+    json_close(out, "}");
 }
 
 static void write_reads(struct tc_buf *out, const struct api_replica_reads *r) {
@@ -18,50 +17,43 @@ static void write_reads(struct tc_buf *out, const struct api_replica_reads *r) {
 }
 
 static void write_indexes(struct tc_buf *out, const struct api_replica_description *r) {
-    api__member(out, "GlobalSecondaryIndexes");
-    tc_buf_append_u8(out, '[');
+    json_add_array(out, "GlobalSecondaryIndexes");
     for (size_t i = 0; i < r->index_count; i++) {
-        api__comma(out);
-        tc_buf_append_u8(out, '{');
-        api__member_string(out, "IndexName", tc_slice_str(r->indexes[i].index));
+        json_add_object(out, NULL);
+        json_add_text(out, "IndexName", r->indexes[i].index);
         write_reads(out, &r->indexes[i]);
-        tc_buf_append_u8(out, '}');
+        json_close(out, "}");
     }
-    tc_buf_append_u8(out, ']');
+    json_close(out, "]");
 }
 
 static void write_replica(struct tc_buf *out, const struct api_replica_description *r) {
-    api__comma(out);
-    tc_buf_append_u8(out, '{');
-    api__member_string(out, "RegionName", tc_slice_str(r->region));
-    api__member_string(out, "ReplicaStatus", tc_slice_str(r->status));
+    json_add_object(out, NULL);
+    json_add_text(out, "RegionName", r->region);
+    json_add_text(out, "ReplicaStatus", r->status);
     if (*r->failure)
-        api__member_string(out, "ReplicaStatusDescription", tc_slice_str(r->failure));
+        json_add_text(out, "ReplicaStatusDescription", r->failure);
     if (r->kms_key)
-        api__member_string(out, "KMSMasterKeyId", tc_slice_str(r->kms_key));
+        json_add_text(out, "KMSMasterKeyId", r->kms_key);
     write_reads(out, &r->reads);
     if (r->index_count > 0)
         write_indexes(out, r);
     if (*r->table_class) {
-        api__member(out, "ReplicaTableClassSummary");
-        tc_buf_append_u8(out, '{');
-        api__member_string(out, "TableClass", tc_slice_str(r->table_class));
-        tc_buf_append_u8(out, '}');
+        json_add_object(out, "ReplicaTableClassSummary");
+        json_add_text(out, "TableClass", r->table_class);
+        json_close(out, "}");
     }
-    tc_buf_append_u8(out, '}');
+    json_close(out, "}");
 }
 
 void api__member_replicas(struct tc_buf *out, const struct api_table_description *t) {
     if (t->replica_count == 0)
         return;
-    api__member_string(out, "GlobalTableVersion", TC_SLICE_LIT("2019.11.21"));
-    api__member_string(out, "GlobalTableSettingsReplicationMode",
-                       TC_SLICE_LIT("ENABLED_WITH_OVERRIDES"));
-    api__member(out, "DisassociationProtectionEnabled");
-    json_put_bool(out, t->disassociation_protection);
-    api__member(out, "Replicas");
-    tc_buf_append_u8(out, '[');
+    json_add_text(out, "GlobalTableVersion", "2019.11.21");
+    json_add_text(out, "GlobalTableSettingsReplicationMode", "ENABLED_WITH_OVERRIDES");
+    json_add_bool(out, "DisassociationProtectionEnabled", t->disassociation_protection);
+    json_add_array(out, "Replicas");
     for (size_t i = 0; i < t->replica_count; i++)
         write_replica(out, &t->replicas[i]);
-    tc_buf_append_u8(out, ']');
+    json_close(out, "]");
 }

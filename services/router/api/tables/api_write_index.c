@@ -2,17 +2,14 @@
 #include "router/api/api_write_private.h"
 
 static void put_keys(struct tc_buf *out, const struct api_index_description *x) {
-    api__member(out, "KeySchema");
-    tc_buf_append_u8(out, '[');
+    json_add_array(out, "KeySchema");
     for (size_t i = 0; i < x->key_count; i++) {
-        api__comma(out);
-        tc_buf_append_u8(out, '{');
-        api__member_string(out, "AttributeName", x->keys[i]);
-        api__member_string(out, "KeyType",
-                           i < x->hash_count ? TC_SLICE_LIT("HASH") : TC_SLICE_LIT("RANGE"));
-        tc_buf_append_u8(out, '}');
+        json_add_object(out, NULL);
+        json_add_string(out, "AttributeName", x->keys[i]);
+        json_add_text(out, "KeyType", i < x->hash_count ? "HASH" : "RANGE");
+        json_close(out, "}");
     }
-    tc_buf_append_u8(out, ']');
+    json_close(out, "]");
 }
 
 static void put_projection(struct tc_buf *out, const struct api_index_description *x) {
@@ -21,54 +18,47 @@ static void put_projection(struct tc_buf *out, const struct api_index_descriptio
         [API_PROJECTION_KEYS_ONLY] = "KEYS_ONLY",
         [API_PROJECTION_INCLUDE] = "INCLUDE",
     };
-    api__member(out, "Projection");
-    tc_buf_append_u8(out, '{');
-    api__member_string(out, "ProjectionType", tc_slice_str(names[x->projection]));
+    json_add_object(out, "Projection");
+    json_add_text(out, "ProjectionType", names[x->projection]);
     if (x->attribute_count) {
-        api__member(out, "NonKeyAttributes");
-        tc_buf_append_u8(out, '[');
-        for (size_t i = 0; i < x->attribute_count; i++) {
-            api__comma(out);
-            json_put_string(out, x->attributes[i]);
-        }
-        tc_buf_append_u8(out, ']');
+        json_add_array(out, "NonKeyAttributes");
+        for (size_t i = 0; i < x->attribute_count; i++)
+            json_add_string(out, NULL, x->attributes[i]);
+        json_close(out, "]");
     }
-    tc_buf_append_u8(out, '}');
+    json_close(out, "}");
 }
 
 static void put_throughput(struct tc_buf *out, const struct api_index_description *x) {
-    api__member(out, "ProvisionedThroughput");
-    tc_buf_append_u8(out, '{');
+    json_add_object(out, "ProvisionedThroughput");
     if (x->last_increase_ms)
-        api__member_time(out, "LastIncreaseDateTime", x->last_increase_ms);
+        json_add_milli(out, "LastIncreaseDateTime", x->last_increase_ms);
     if (x->last_decrease_ms)
-        api__member_time(out, "LastDecreaseDateTime", x->last_decrease_ms);
-    api__member_u64(out, "NumberOfDecreasesToday", x->decreases_today);
-    api__member_u64(out, "ReadCapacityUnits", x->on_demand ? 0 : x->read_units);
-    api__member_u64(out, "WriteCapacityUnits", x->on_demand ? 0 : x->write_units);
-    tc_buf_append_u8(out, '}');
+        json_add_milli(out, "LastDecreaseDateTime", x->last_decrease_ms);
+    json_add_u64(out, "NumberOfDecreasesToday", x->decreases_today);
+    json_add_u64(out, "ReadCapacityUnits", x->on_demand ? 0 : x->read_units);
+    json_add_u64(out, "WriteCapacityUnits", x->on_demand ? 0 : x->write_units);
+    json_close(out, "}");
 }
 
 static void put_maxima(struct tc_buf *out, const struct api_index_description *x) {
     if (!x->max_read_units && !x->max_write_units)
         return;
-    api__member(out, "OnDemandThroughput");
-    tc_buf_append_u8(out, '{');
+    json_add_object(out, "OnDemandThroughput");
     if (x->max_read_units)
-        api__member_u64(out, "MaxReadRequestUnits", x->max_read_units);
+        json_add_u64(out, "MaxReadRequestUnits", x->max_read_units);
     if (x->max_write_units)
-        api__member_u64(out, "MaxWriteRequestUnits", x->max_write_units);
-    tc_buf_append_u8(out, '}');
+        json_add_u64(out, "MaxWriteRequestUnits", x->max_write_units);
+    json_close(out, "}");
 }
 
 static void put_warm(struct tc_buf *out, const struct api_index_description *x) {
     bool settled = x->status == API_TABLE_ACTIVE;
-    api__member(out, "WarmThroughput");
-    tc_buf_append_u8(out, '{');
-    api__member_u64(out, "ReadUnitsPerSecond", x->warm_read_units);
-    api__member_u64(out, "WriteUnitsPerSecond", x->warm_write_units);
-    api__member_string(out, "Status", settled ? TC_SLICE_LIT("ACTIVE") : TC_SLICE_LIT("UPDATING"));
-    tc_buf_append_u8(out, '}');
+    json_add_object(out, "WarmThroughput");
+    json_add_u64(out, "ReadUnitsPerSecond", x->warm_read_units);
+    json_add_u64(out, "WriteUnitsPerSecond", x->warm_write_units);
+    json_add_text(out, "Status", settled ? "ACTIVE" : "UPDATING");
+    json_close(out, "}");
 }
 
 static void put_arn(struct tc_buf *out, const struct api_table_description *t,
@@ -77,17 +67,15 @@ static void put_arn(struct tc_buf *out, const struct api_table_description *t,
 }
 
 static void put_global(struct tc_buf *out, const struct api_index_description *x) {
-    api__member_string(out, "IndexStatus", api__table_status(x->status));
-    if (x->shows_backfilling) {
-        api__member(out, "Backfilling");
-        json_put_bool(out, x->backfilling);
-    }
+    json_add_string(out, "IndexStatus", api__table_status(x->status));
+    if (x->shows_backfilling)
+        json_add_bool(out, "Backfilling", x->backfilling);
     put_throughput(out, x);
     put_maxima(out, x);
 }
 
 static void put_settings(struct tc_buf *out, const struct api_index_description *x) {
-    api__member_string(out, "IndexName", x->name);
+    json_add_string(out, "IndexName", x->name);
     put_keys(out, x);
     put_projection(out, x);
 }
@@ -99,8 +87,8 @@ static void put_index(struct tc_buf *out, const struct api_table_description *t,
         put_global(out, x);
     if (x->global && (!t->creating || x->warm_asked))
         put_warm(out, x);
-    api__member_u64(out, "IndexSizeBytes", x->size_bytes);
-    api__member_u64(out, "ItemCount", x->item_count);
+    json_add_u64(out, "IndexSizeBytes", x->size_bytes);
+    json_add_u64(out, "ItemCount", x->item_count);
     put_arn(out, t, x);
 }
 
@@ -122,18 +110,15 @@ static void member_list(struct tc_buf *out, const char *member,
     for (size_t i = 0; i < t->index_count; i++) {
         if (t->indexes[i].global != global)
             continue;
-        if (!any) {
-            api__member(out, member);
-            tc_buf_append_u8(out, '[');
-        }
+        if (!any)
+            json_add_array(out, member);
         any = true;
-        api__comma(out);
-        tc_buf_append_u8(out, '{');
+        json_add_object(out, NULL);
         put(out, t, &t->indexes[i]);
-        tc_buf_append_u8(out, '}');
+        json_close(out, "}");
     }
     if (any)
-        tc_buf_append_u8(out, ']');
+        json_close(out, "]");
 }
 
 void api__member_indexes(struct tc_buf *out, const char *member,

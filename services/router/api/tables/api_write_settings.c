@@ -2,29 +2,25 @@
 #include "router/api/api_write_private.h"
 
 void api_write_tags_begin(struct tc_buf *out) {
-    tc_buf_append_u8(out, '{');
-    api__member(out, "Tags");
-    tc_buf_append_u8(out, '[');
+    json_begin(out);
+    json_add_array(out, "Tags");
 }
 
 void api_write_tag(struct tc_buf *out, struct tc_slice key, struct tc_slice value) {
-    api__comma(out);
-    tc_buf_append_u8(out, '{');
-    api__member_string(out, "Key", key);
-    api__member_string(out, "Value", value);
-    tc_buf_append_u8(out, '}');
+    json_add_object(out, NULL);
+    json_add_string(out, "Key", key);
+    json_add_string(out, "Value", value);
+    json_close(out, "}");
 }
 
 void api_write_tags_end(struct tc_buf *out) {
-    tc_buf_append_str(out, "]}");
+    json_close(out, "]}");
 }
 
 void api_write_ttl(struct tc_buf *out, bool enabled, struct tc_slice attribute) {
-    tc_buf_append_u8(out, '{');
-    api__member(out, "TimeToLiveSpecification");
-    tc_buf_append_u8(out, '{');
-    api__member(out, "Enabled");
-    json_put_bool(out, enabled);
-    api__member_string(out, "AttributeName", attribute);
-    tc_buf_append_str(out, "}}");
+    json_begin(out);
+    json_add_object(out, "TimeToLiveSpecification");
+    json_add_bool(out, "Enabled", enabled);
+    json_add_string(out, "AttributeName", attribute);
+    json_close(out, "}}");
 }

@@ -33,13 +33,12 @@ void exec__update_ttl(struct exec_op *op) {
 }
 
 static void write_description(struct tc_buf *out, const Tercet__Pb__TableDescriptor *d) {
-    tc_buf_printf(out, "{\"TimeToLiveDescription\":{\"TimeToLiveStatus\":\"%s\"",
-                  d->ttl_enabled ? "ENABLED" : "DISABLED");
-    if (d->ttl_attribute.len > 0) {
-        tc_buf_append_str(out, ",\"AttributeName\":");
-        json_put_string(out, proto_slice(d->ttl_attribute));
-    }
-    tc_buf_append_str(out, "}}");
+    json_begin(out);
+    json_add_object(out, "TimeToLiveDescription");
+    json_add_text(out, "TimeToLiveStatus", d->ttl_enabled ? "ENABLED" : "DISABLED");
+    if (d->ttl_attribute.len > 0)
+        json_add_string(out, "AttributeName", proto_slice(d->ttl_attribute));
+    json_close(out, "}}");
 }
 
 /* Like DynamoDB, report the new setting immediately, although groups may not have it yet. */

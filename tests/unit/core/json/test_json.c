@@ -248,7 +248,7 @@ static void strings_round_trip(void **state) {
 static void numbers_and_names_are_written(void **state) {
     (void)state;
     struct tc_buf b = {0};
-    json_put_key(&b, "a");
+    json_add_key(&b, "a");
     json_put_u64(&b, UINT64_MAX);
     tc_buf_append_u8(&b, ' ');
     json_put_i64(&b, INT64_MIN);
@@ -262,6 +262,29 @@ static void numbers_and_names_are_written(void **state) {
     json_put_string(&b, TC_SLICE_LIT("\x01\"\n/"));
     const char *want =
         "\"a\":18446744073709551615 -9223372036854775808 0.5 12 1.025true\"\\u0001\\\"\\n/\"";
+    assert_int_equal(b.len, strlen(want));
+    assert_memory_equal(b.data, want, b.len);
+    tc_buf_deinit(&b);
+}
+
+static void commas_are_added(void **state) {
+    (void)state;
+    struct tc_buf b = {0};
+    json_add_object(&b, NULL);
+    json_add_nonempty(&b, "absent", TC_SLICE_EMPTY);
+    json_add_array(&b, "a");
+    json_add_text(&b, NULL, "[");
+    json_add_object(&b, NULL);
+    json_close(&b, "}");
+    json_add_i64(&b, NULL, -1);
+    json_add_null(&b, NULL);
+    json_close(&b, "]");
+    json_add_name(&b, TC_SLICE_LIT("\""));
+    json_add_hex(&b, NULL, TC_SLICE_LIT("\n"));
+    json_add_raw(&b, "r", TC_SLICE_LIT("[]"));
+    json_close(&b, "}");
+    json_begin(&b);
+    const char *want = "{\"a\":[\"[\",{},-1,null],\"\\\"\":\"0a\",\"r\":[]}{";
     assert_int_equal(b.len, strlen(want));
     assert_memory_equal(b.data, want, b.len);
     tc_buf_deinit(&b);
@@ -296,6 +319,7 @@ int main(void) {
         cmocka_unit_test(a_full_arena_is_reported),
         cmocka_unit_test(strings_round_trip),
         cmocka_unit_test(numbers_and_names_are_written),
+        cmocka_unit_test(commas_are_added),
         cmocka_unit_test(base64_round_trips),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -154,7 +154,7 @@ static void json_is_escaped(void **state) {
     struct world *w = *state;
     board_post_take(w->board, make_result(5, 100, true), SCRUB_DEEP);
     board_problem(w->board, TC_SLICE_LIT("no response from storage \"x\""));
-    assert_true(json_has(w->board, "a \\\"quoted\\\" reason\\u000a"));
+    assert_true(json_has(w->board, "a \\\"quoted\\\" reason\\n"));
     assert_true(json_has(w->board, "\"problem\":\"no response from storage \\\"x\\\"\""));
     assert_true(json_has(w->board, "\"key\":\"ab01\""));
 }
