@@ -1,7 +1,7 @@
 #include "catalog.h"
 
+#include "core/json/json_view.h"
 #include "result.h"
-#include "stream/trigger/json.h"
 
 static const struct {
     const char *member, *kind;
@@ -9,14 +9,14 @@ static const struct {
                    {"GlobalSecondaryIndexes", "global index"}};
 
 static struct tc_slice text_of(struct tc_slice object, const char *member, struct tc_arena *arena) {
-    return trigger_json_text(trigger_json_get(object, member), arena);
+    return json_view_text(json_view_get(object, member), arena);
 }
 
 /* Return the array's element in which `member` is the string `wanted`. */
 static struct tc_slice find_element(struct tc_slice array, const char *member,
                                     struct tc_slice wanted, struct tc_arena *arena) {
-    struct trigger_json_cursor c = trigger_json_open(array, arena);
-    while (trigger_json_next(&c))
+    struct json_cursor c = json_view_open(array, arena);
+    while (json_view_next(&c))
         if (tc_slice_eq(text_of(c.value, member, arena), wanted))
             return c.value;
     return TC_SLICE_EMPTY;
@@ -24,7 +24,7 @@ static struct tc_slice find_element(struct tc_slice array, const char *member,
 
 static enum item_type type_of(struct tc_slice description, struct tc_slice name,
                               struct tc_arena *arena) {
-    const struct tc_slice all = trigger_json_get(description, "AttributeDefinitions");
+    const struct tc_slice all = json_view_get(description, "AttributeDefinitions");
     const struct tc_slice type =
         text_of(find_element(all, "AttributeName", name, arena), "AttributeType", arena);
     if (tc_slice_eq(type, TC_SLICE_LIT("N")))
@@ -36,12 +36,12 @@ struct expr_key_schema sql_key_schema(struct tc_slice description, struct tc_sli
                                       struct tc_arena *arena) {
     struct tc_slice owner = index.data ? TC_SLICE_EMPTY : description;
     for (size_t i = 0; owner.len == 0 && i < sizeof index_lists / sizeof *index_lists; i++)
-        owner = find_element(trigger_json_get(description, index_lists[i].member), "IndexName",
-                             index, arena);
+        owner = find_element(json_view_get(description, index_lists[i].member), "IndexName", index,
+                             arena);
     const size_t parts_max = index.data ? EXPR_KEY_PARTS_MAX : 1;
     struct expr_key_schema schema = {0};
-    struct trigger_json_cursor c = trigger_json_open(trigger_json_get(owner, "KeySchema"), arena);
-    while (trigger_json_next(&c)) {
+    struct json_cursor c = json_view_open(json_view_get(owner, "KeySchema"), arena);
+    while (json_view_next(&c)) {
         const struct tc_slice name = text_of(c.value, "AttributeName", arena);
         const struct expr_key_attr attribute = {name, type_of(description, name, arena)};
         const bool is_hash = tc_slice_eq(text_of(c.value, "KeyType", arena), TC_SLICE_LIT("HASH"));
@@ -61,7 +61,7 @@ tc_err sql_fetch_description(struct sql_session *s, struct tc_slice table, enum 
     tc_buf_append_str(&message, "}");
     const tc_err err = sql_request(s, "DescribeTable", effect, &message);
     if (err == TC_OK)
-        *ret_description = tc_arena_dup(arena, trigger_json_get(tc_buf_slice(&message), "Table"));
+        *ret_description = tc_arena_dup(arena, json_view_get(tc_buf_slice(&message), "Table"));
     tc_buf_deinit(&message);
     return err;
 }
@@ -92,7 +92,7 @@ static tc_err add_keys(struct sql_result *r, struct tc_slice description, struct
     put_key(&row, "partition_key", schema.hash, schema.hash_count);
     put_key(&row, "sort_key", schema.sort, schema.sort_count);
     sql_row_put(&row, "projection", "S",
-                text_of(trigger_json_get(index, "Projection"), "ProjectionType", arena));
+                text_of(json_view_get(index, "Projection"), "ProjectionType", arena));
     return sql_result_add_row(r, &row);
 }
 
@@ -101,9 +101,9 @@ static tc_err add_description(struct sql_result *r, struct tc_slice table, struc
     TC_TRY(sql_fetch_description(r->session, table, SQL_READ, arena, &description));
     TC_TRY(add_keys(r, description, TC_SLICE_EMPTY, "table", arena));
     for (size_t i = 0; i < sizeof index_lists / sizeof *index_lists; i++) {
-        struct trigger_json_cursor c =
-            trigger_json_open(trigger_json_get(description, index_lists[i].member), arena);
-        while (trigger_json_next(&c))
+        struct json_cursor c =
+            json_view_open(json_view_get(description, index_lists[i].member), arena);
+        while (json_view_next(&c))
             TC_TRY(add_keys(r, description, c.value, index_lists[i].kind, arena));
     }
     return TC_OK;
@@ -127,15 +127,14 @@ static tc_err add_tables(struct sql_result *r, struct tc_buf *message, struct tc
         TC_TRY(sql_request(r->session, "ListTables", SQL_READ, message));
         tc_arena_reset(arena);
         const struct tc_slice page = tc_arena_dup(arena, tc_buf_slice(message));
-        struct trigger_json_cursor c =
-            trigger_json_open(trigger_json_get(page, "TableNames"), arena);
-        while (trigger_json_next(&c)) {
+        struct json_cursor c = json_view_open(json_view_get(page, "TableNames"), arena);
+        while (json_view_next(&c)) {
             struct tc_buf row = {0};
-            sql_row_put(&row, "table", "S", trigger_json_text(c.value, arena));
+            sql_row_put(&row, "table", "S", json_view_text(c.value, arena));
             TC_TRY(sql_result_add_row(r, &row));
         }
-        const struct tc_slice last = trigger_json_get(page, "LastEvaluatedTableName");
-        if (trigger_json_type(last) != JSON_STRING)
+        const struct tc_slice last = json_view_get(page, "LastEvaluatedTableName");
+        if (json_view_type(last) != JSON_STRING)
             return TC_OK;
         tc_buf_clear(message);
         tc_buf_printf(message, "{\"ExclusiveStartTableName\":%.*s}", TC_SLICE_ARGS(last));

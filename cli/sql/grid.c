@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/map.h"
+#include "core/json/json_view.h"
 #include "render.h"
-#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 
@@ -59,23 +59,23 @@ static struct column *column_of(struct layout *l, struct tc_slice name) {
 }
 
 static void measure_item(struct layout *l, struct tc_slice item) {
-    struct trigger_json_cursor attribute = trigger_json_open(item, &l->arena);
-    while (trigger_json_next(&attribute)) {
+    struct json_cursor attribute = json_view_open(item, &l->arena);
+    while (json_view_next(&attribute)) {
         struct column *c = column_of(l, attribute.name);
         const size_t width = render_value(l, attribute.value);
         c->width = width > c->width ? width : c->width;
         c->is_used = true;
-        c->aligns_left |= trigger_json_get(attribute.value, "N").len == 0;
+        c->aligns_left |= json_view_get(attribute.value, "N").len == 0;
     }
 }
 
 /* Find the columns, and return the width of the table. */
 static size_t measure(struct layout *l, const struct sql_grid *grid) {
-    struct trigger_json_cursor c = trigger_json_open(grid->leading, &l->arena);
-    while (trigger_json_next(&c))
-        column_of(l, trigger_json_text(c.value, &l->arena))->is_leading = true;
-    c = trigger_json_open(grid->items, &l->arena);
-    while (trigger_json_next(&c))
+    struct json_cursor c = json_view_open(grid->leading, &l->arena);
+    while (json_view_next(&c))
+        column_of(l, json_view_text(c.value, &l->arena))->is_leading = true;
+    c = json_view_open(grid->items, &l->arena);
+    while (json_view_next(&c))
         measure_item(l, c.value);
     size_t width = 0;
     for (struct column **at = &l->first; *at;) {
@@ -119,10 +119,10 @@ static void put_table(struct layout *l, const struct sql_grid *grid) {
         repeat(l->out, '-', c->width);
         tc_buf_append_str(l->out, c->next ? "-+-" : "\n");
     }
-    struct trigger_json_cursor item = trigger_json_open(grid->items, &l->arena);
-    while (trigger_json_next(&item))
+    struct json_cursor item = json_view_open(grid->items, &l->arena);
+    while (json_view_next(&item))
         for (const struct column *c = l->first; c; c = c->next)
-            put_cell(l, c, render_value(l, trigger_json_member(item.value, c->name)));
+            put_cell(l, c, render_value(l, json_view_member(item.value, c->name)));
 }
 
 static void put_attribute(struct layout *l, struct tc_slice name, struct tc_slice value) {
@@ -137,13 +137,13 @@ static void put_attribute(struct layout *l, struct tc_slice name, struct tc_slic
 }
 
 static void put_lists(struct layout *l, const struct sql_grid *grid) {
-    struct trigger_json_cursor item = trigger_json_open(grid->items, &l->arena);
-    for (uint64_t n = grid->items_before + 1; trigger_json_next(&item); n++) {
+    struct json_cursor item = json_view_open(grid->items, &l->arena);
+    for (uint64_t n = grid->items_before + 1; json_view_next(&item); n++) {
         tc_buf_printf(l->out, "-- item %" PRIu64 "\n", n);
         for (const struct column *c = l->first; c && c->is_leading; c = c->next)
-            put_attribute(l, c->name, trigger_json_member(item.value, c->name));
-        struct trigger_json_cursor attribute = trigger_json_open(item.value, &l->arena);
-        while (trigger_json_next(&attribute))
+            put_attribute(l, c->name, json_view_member(item.value, c->name));
+        struct json_cursor attribute = json_view_open(item.value, &l->arena);
+        while (json_view_next(&attribute))
             if (!column_of(l, attribute.name)->is_leading)
                 put_attribute(l, attribute.name, attribute.value);
     }

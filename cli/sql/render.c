@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/utf8.h"
-#include "stream/trigger/json.h"
+#include "core/json/json_view.h"
 
 #include <wchar.h>
 
@@ -89,9 +89,9 @@ static void put_quoted(struct renderer *r, struct tc_slice text) {
 
 static void put_container(struct renderer *r, struct tc_slice json, put_fn *put, bool is_set) {
     const bool is_literal = r->format == SQL_FORMAT_TABLE;
-    struct trigger_json_cursor c = trigger_json_open(json, &r->arena);
+    struct json_cursor c = json_view_open(json, &r->arena);
     tc_buf_append_str(r->out, c.is_object ? "{" : is_set && is_literal ? "<<" : "[");
-    for (size_t i = 0; trigger_json_next(&c); i++) {
+    for (size_t i = 0; json_view_next(&c); i++) {
         if (i > 0)
             tc_buf_append_str(r->out, is_literal ? ", " : ",");
         if (c.is_object) {
@@ -104,17 +104,17 @@ static void put_container(struct renderer *r, struct tc_slice json, put_fn *put,
 }
 
 static void put_json(struct renderer *r, struct tc_slice json) {
-    const enum json_type type = trigger_json_type(json);
+    const enum json_type type = json_view_type(json);
     if (type == JSON_OBJECT || type == JSON_ARRAY)
         put_container(r, json, put_json, /* is_set= */ false);
     else if (type == JSON_STRING)
-        put_quoted(r, trigger_json_text(json, &r->arena));
+        put_quoted(r, json_view_text(json, &r->arena));
     else
         sql_render_text(r->out, json);
 }
 
 static void put_number(struct renderer *r, struct tc_slice json) {
-    sql_render_text(r->out, trigger_json_text(json, &r->arena));
+    sql_render_text(r->out, json_view_text(json, &r->arena));
 }
 
 static void put_binary(struct renderer *r, struct tc_slice json) {
@@ -141,8 +141,8 @@ static void put_value(struct renderer *r, struct tc_slice json) {
         {"NS", put_number, true, true},   {"BS", put_binary, true, true},
     };
     const struct type *type = NULL;
-    struct trigger_json_cursor c = trigger_json_open(json, &r->arena);
-    if (r->format != SQL_FORMAT_DYNAMODB_JSON && trigger_json_next(&c))
+    struct json_cursor c = json_view_open(json, &r->arena);
+    if (r->format != SQL_FORMAT_DYNAMODB_JSON && json_view_next(&c))
         for (size_t i = 0; i < sizeof types / sizeof *types; i++)
             if (tc_slice_eq(c.name, tc_slice_str(types[i].name)))
                 type = &types[i];

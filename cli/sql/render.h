@@ -1,6 +1,6 @@
 /* Turns DynamoDB JSON into text that is safe to print on a terminal. It does no I/O.
  *
- * Numbers keep all their digits. The input must have passed trigger_json_document, which also
+ * Numbers keep all their digits. The input must have passed json_view_document, which also
  * limits its nesting. Widths are correct only if LC_CTYPE is a UTF-8 locale. */
 #ifndef TC_CLI_SQL_RENDER_H
 #define TC_CLI_SQL_RENDER_H

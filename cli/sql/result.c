@@ -1,7 +1,7 @@
 #include "result.h"
 
+#include "core/json/json_view.h"
 #include "grid.h"
-#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ tc_err sql_result_add_row(struct sql_result *r, struct tc_buf *row) {
 }
 
 static void add_units(struct sql_result *r, struct tc_slice capacity) {
-    const struct tc_slice units = trigger_json_get(capacity, "CapacityUnits");
+    const struct tc_slice units = json_view_get(capacity, "CapacityUnits");
     char text[32];
     (void)snprintf(text, sizeof text, "%.*s", TC_SLICE_ARGS(units));
     r->capacity_units += strtod(text, NULL);
@@ -75,12 +75,12 @@ static void add_units(struct sql_result *r, struct tc_slice capacity) {
 }
 
 void sql_result_charge(struct sql_result *r, struct tc_slice response) {
-    const struct tc_slice capacity = trigger_json_get(response, "ConsumedCapacity");
+    const struct tc_slice capacity = json_view_get(response, "ConsumedCapacity");
     struct tc_arena arena = {0};
-    struct trigger_json_cursor tables = trigger_json_open(capacity, &arena);
+    struct json_cursor tables = json_view_open(capacity, &arena);
     if (tables.is_object)
         add_units(r, capacity);
-    while (!tables.is_object && trigger_json_next(&tables))
+    while (!tables.is_object && json_view_next(&tables))
         add_units(r, tables.value);
     tc_arena_deinit(&arena);
 }

@@ -1,10 +1,10 @@
 #include "run.h"
 
 #include "catalog.h"
+#include "core/json/json_view.h"
 #include "env/posix/posix.h"
 #include "explain.h"
 #include "result.h"
-#include "stream/trigger/json.h"
 #include "transaction.h"
 
 #include <stdio.h>
@@ -28,24 +28,24 @@ static tc_err request_page(struct sql_result *r, struct tc_slice statement, stru
         tc_buf_printf(message, ",\"NextToken\":%.*s", TC_SLICE_ARGS(tc_buf_slice(token)));
     tc_buf_append_str(message, "}");
     TC_TRY(sql_request(s, "ExecuteStatement", r->is_write ? SQL_WRITE : SQL_READ, message));
-    const struct tc_slice next = trigger_json_get(tc_buf_slice(message), "NextToken");
+    const struct tc_slice next = json_view_get(tc_buf_slice(message), "NextToken");
     tc_buf_clear(token);
-    if (trigger_json_type(next) == JSON_STRING && !r->is_write)
+    if (json_view_type(next) == JSON_STRING && !r->is_write)
         tc_buf_append_slice(token, next);
     return TC_OK;
 }
 
 static tc_err add_page(struct sql_result *r, struct tc_slice statement, struct tc_slice response) {
     struct sql_session *s = r->session;
-    const struct tc_slice items = trigger_json_get(response, "Items");
-    if (trigger_json_type(items) != JSON_ARRAY)
+    const struct tc_slice items = json_view_get(response, "Items");
+    if (json_view_type(items) != JSON_ARRAY)
         return sql_fail(s, "the response has no Items; check that %s is a router",
                         client_endpoint(s->client));
     sql_result_charge(r, response);
     tc_err err = TC_OK;
     struct tc_arena arena = {0};
-    struct trigger_json_cursor c = trigger_json_open(items, &arena);
-    while (err == TC_OK && trigger_json_next(&c)) {
+    struct json_cursor c = json_view_open(items, &arena);
+    while (err == TC_OK && json_view_next(&c)) {
         if (r->count == 0 && s->format == SQL_FORMAT_TABLE)
             sql_leading_columns(s, statement, &r->leading);
         err = sql_result_add(r, c.value);

@@ -1,6 +1,6 @@
 #include "session.h"
 
-#include "stream/trigger/json.h"
+#include "core/json/json_view.h"
 #include "terminal.h"
 
 #include <errno.h>
@@ -46,10 +46,9 @@ tc_err sql_flush(const struct sql_session *s) {
 
 static void print_cancellation_reasons(const struct sql_session *s, struct tc_slice response) {
     struct tc_arena arena = {0};
-    struct trigger_json_cursor c =
-        trigger_json_open(trigger_json_get(response, "CancellationReasons"), &arena);
-    for (size_t n = 1; trigger_json_next(&c); n++) {
-        struct tc_slice text = trigger_json_text(trigger_json_get(c.value, "Message"), &arena);
+    struct json_cursor c = json_view_open(json_view_get(response, "CancellationReasons"), &arena);
+    for (size_t n = 1; json_view_next(&c); n++) {
+        struct tc_slice text = json_view_text(json_view_get(c.value, "Message"), &arena);
         if (text.len > 0)
             sql_fail(s, "statement %zu of the transaction: %.*s", n, TC_SLICE_ARGS(text));
     }
@@ -58,8 +57,8 @@ static void print_cancellation_reasons(const struct sql_session *s, struct tc_sl
 
 static tc_err check_response(const struct sql_session *s, const struct client_call *call) {
     const char *endpoint = client_endpoint(s->client);
-    const struct tc_slice response = trigger_json_document(tc_buf_slice(&call->response));
-    if (call->status == 200 && trigger_json_type(response) == JSON_OBJECT)
+    const struct tc_slice response = json_view_document(tc_buf_slice(&call->response));
+    if (call->status == 200 && json_view_type(response) == JSON_OBJECT)
         return TC_OK;
     const struct client_fault f = client_fault(call);
     if (call->status == 0)

@@ -1,8 +1,8 @@
 #include "transaction.h"
 
+#include "core/json/json_view.h"
 #include "result.h"
 #include "split.h"
-#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 #include <sys/random.h>
@@ -60,10 +60,9 @@ static tc_err print_responses(struct sql_session *s, struct tc_slice response) {
     result.is_write = s->transaction.has_writes;
     sql_result_charge(&result, response);
     tc_err err = TC_OK;
-    struct trigger_json_cursor c =
-        trigger_json_open(trigger_json_get(response, "Responses"), &arena);
-    while (err == TC_OK && trigger_json_next(&c)) {
-        const struct tc_slice item = trigger_json_get(c.value, "Item");
+    struct json_cursor c = json_view_open(json_view_get(response, "Responses"), &arena);
+    while (err == TC_OK && json_view_next(&c)) {
+        const struct tc_slice item = json_view_get(c.value, "Item");
         if (item.len > 0)
             err = sql_result_add(&result, item);
     }

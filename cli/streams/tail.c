@@ -3,10 +3,10 @@
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
 #include "cluster/admin/clock.h"
+#include "core/json/json_view.h"
 #include "env/posix/posix.h"
 #include "http/apiclient/client.h"
 #include "stream/trigger/consumer.h"
-#include "stream/trigger/json.h"
 
 enum {
     POLL_MS = 250,
@@ -68,10 +68,10 @@ static tc_err find_stream(struct tail *t, const char *table) {
     t->call.patience_ms = FIRST_PATIENCE_MS;
     TC_TRY(request(t, "DescribeTable"));
     t->call.patience_ms = CLIENT_PATIENCE_MS;
-    struct tc_slice description = trigger_json_get(trigger_json_document(response(t)), "Table");
+    struct tc_slice description = json_view_get(json_view_document(response(t)), "Table");
     if (description.len == 0)
         return TC_EINVAL;
-    if (trigger_json_copy(trigger_json_get(description, "LatestStreamArn"), t->arn, sizeof t->arn))
+    if (json_view_copy(json_view_get(description, "LatestStreamArn"), t->arn, sizeof t->arn))
         return TC_OK;
     fprintf(stderr,
             "tercet streams: table '%s' has no stream; enable one with the "

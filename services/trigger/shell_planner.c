@@ -2,10 +2,10 @@
 
 #include "base/minmax.h"
 #include "base/period.h"
+#include "core/json/json.h"
 #include "shell_checkpoints.h"
 #include "shell_runner.h"
 #include "shell_sources.h"
-#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "stream/trigger/json.h"
+#include "core/json/json_view.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -32,9 +32,9 @@ void trigger_stream_arn(const char *region, const char *table, uint64_t capture_
 
 /* Copy a string that may be absent or null. Returns false if it is present but unusable. */
 static bool copy_optional(struct tc_slice object, const char *name, char *ret_text, size_t size) {
-    struct tc_slice value = trigger_json_get(object, name);
-    return trigger_json_copy(value, ret_text, size) || value.len == 0 ||
-           trigger_json_type(value) == JSON_NULL;
+    struct tc_slice value = json_view_get(object, name);
+    return json_view_copy(value, ret_text, size) || value.len == 0 ||
+           json_view_type(value) == JSON_NULL;
 }
 
 /* ---- DescribeStream */
@@ -54,24 +54,24 @@ void trigger_put_describe(struct tc_buf *out, const char *arn, const char *after
 }
 
 static bool parse_shard(struct tc_slice json, struct trigger_shard_info *ret) {
-    return trigger_json_copy(trigger_json_get(json, "ShardId"), ret->id, sizeof ret->id) &&
+    return json_view_copy(json_view_get(json, "ShardId"), ret->id, sizeof ret->id) &&
            copy_optional(json, "ParentShardId", ret->parent, sizeof ret->parent) &&
-           copy_optional(trigger_json_get(json, "SequenceNumberRange"), "EndingSequenceNumber",
+           copy_optional(json_view_get(json, "SequenceNumberRange"), "EndingSequenceNumber",
                          ret->last.text, sizeof ret->last.text);
 }
 
 tc_err trigger_parse_listing(struct tc_slice response, struct trigger_listing *ret) {
-    struct tc_slice stream = trigger_json_get(trigger_json_document(response), "StreamDescription");
-    struct tc_slice status = trigger_json_get(stream, "StreamStatus");
-    struct tc_slice shards = trigger_json_get(stream, "Shards");
+    struct tc_slice stream = json_view_get(json_view_document(response), "StreamDescription");
+    struct tc_slice status = json_view_get(stream, "StreamStatus");
+    struct tc_slice shards = json_view_get(stream, "Shards");
     ret->count = 0;
     ret->enabling = tc_slice_eq(status, TC_SLICE_LIT("\"ENABLING\""));
     ret->disabled = tc_slice_eq(status, TC_SLICE_LIT("\"DISABLED\""));
-    bool valid = trigger_json_type(shards) == JSON_ARRAY &&
+    bool valid = json_view_type(shards) == JSON_ARRAY &&
                  copy_optional(stream, "LastEvaluatedShardId", ret->after, sizeof ret->after);
     struct tc_arena arena = {0};
-    struct trigger_json_cursor c = trigger_json_open(shards, &arena);
-    while (valid && trigger_json_next(&c))
+    struct json_cursor c = json_view_open(shards, &arena);
+    while (valid && json_view_next(&c))
         valid = ret->count < TRIGGER_PAGE_SHARDS_MAX &&
                 parse_shard(c.value, &ret->shards[ret->count++]);
     tc_arena_deinit(&arena);
@@ -98,18 +98,18 @@ void trigger_put_locate(struct tc_buf *out, const char *arn, const char *shard_i
 }
 
 tc_err trigger_parse_iterator(struct tc_slice response, char ret_iterator[TRIGGER_ITERATOR_BYTES]) {
-    struct tc_slice value = trigger_json_get(trigger_json_document(response), "ShardIterator");
-    return trigger_json_copy(value, ret_iterator, TRIGGER_ITERATOR_BYTES) ? TC_OK : TC_EINVAL;
+    struct tc_slice value = json_view_get(json_view_document(response), "ShardIterator");
+    return json_view_copy(value, ret_iterator, TRIGGER_ITERATOR_BYTES) ? TC_OK : TC_EINVAL;
 }
 
 /* ---- GetRecords */
 
 struct trigger_sequence trigger_parse_gap_end(struct tc_slice response) {
     struct trigger_sequence end = {0};
-    const struct tc_slice value = trigger_json_get(trigger_json_document(response), "message");
+    const struct tc_slice value = json_view_get(json_view_document(response), "message");
     char message[MESSAGE_BYTES];
     const char *marker =
-        trigger_json_copy(value, message, sizeof message) ? strstr(message, GAP_END_MARKER) : NULL;
+        json_view_copy(value, message, sizeof message) ? strstr(message, GAP_END_MARKER) : NULL;
     const char *number = marker ? marker + strlen(GAP_END_MARKER) : "";
     const size_t len = strspn(number, "0123456789");
     if (len < sizeof end.text)
@@ -118,9 +118,9 @@ struct trigger_sequence trigger_parse_gap_end(struct tc_slice response) {
 }
 
 bool trigger_is_gap_end_unknown(struct tc_slice response) {
-    const struct tc_slice error = trigger_json_document(response);
-    return trigger_json_get(error, "TercetShardEnded").len == 0 &&
-           tc_slice_eq(trigger_json_get(error, "message"),
+    const struct tc_slice error = json_view_document(response);
+    return json_view_get(error, "TercetShardEnded").len == 0 &&
+           tc_slice_eq(json_view_get(error, "message"),
                        TC_SLICE_LIT("\"The data you are trying to access has been trimmed\""));
 }
 
@@ -150,25 +150,25 @@ static bool parse_time(struct tc_slice text, uint64_t *ret_us) {
 }
 
 static bool parse_record(struct tc_slice json, struct trigger_record *ret) {
-    struct tc_slice change = trigger_json_get(json, "dynamodb");
-    struct tc_slice keys = trigger_json_get(change, "Keys");
+    struct tc_slice change = json_view_get(json, "dynamodb");
+    struct tc_slice keys = json_view_get(change, "Keys");
     *ret = (struct trigger_record){.json = json, .key_hash = tc_hash64(keys, 0)};
-    return trigger_json_type(keys) == JSON_OBJECT &&
-           parse_time(trigger_json_get(change, "ApproximateCreationDateTime"), &ret->time_us) &&
-           trigger_json_copy(trigger_json_get(change, "SequenceNumber"), ret->sequence.text,
-                             sizeof ret->sequence.text);
+    return json_view_type(keys) == JSON_OBJECT &&
+           parse_time(json_view_get(change, "ApproximateCreationDateTime"), &ret->time_us) &&
+           json_view_copy(json_view_get(change, "SequenceNumber"), ret->sequence.text,
+                          sizeof ret->sequence.text);
 }
 
 tc_err trigger_parse_page(struct tc_slice response, struct tc_arena *arena,
                           struct trigger_page *ret) {
-    struct tc_slice page = trigger_json_document(response);
-    struct tc_slice records = trigger_json_get(page, "Records");
+    struct tc_slice page = json_view_document(response);
+    struct tc_slice records = json_view_get(page, "Records");
     ret->records = NULL;
     ret->count = 0;
-    if (trigger_json_type(records) != JSON_ARRAY ||
+    if (json_view_type(records) != JSON_ARRAY ||
         !copy_optional(page, "NextShardIterator", ret->next, sizeof ret->next))
         return TC_EINVAL;
-    for (struct trigger_json_cursor c = trigger_json_open(records, arena); trigger_json_next(&c);) {
+    for (struct json_cursor c = json_view_open(records, arena); json_view_next(&c);) {
         if (ret->records == NULL)
             ret->records = tc_arena_alloc(arena, TRIGGER_PAGE_RECORDS_MAX * sizeof *ret->records);
         TC_ASSERT(ret->records != NULL);
@@ -180,5 +180,5 @@ tc_err trigger_parse_page(struct tc_slice response, struct tc_arena *arena,
 }
 
 struct tc_slice trigger_record_keys(const struct trigger_record *r) {
-    return trigger_json_get(trigger_json_get(r->json, "dynamodb"), "Keys");
+    return json_view_get(json_view_get(r->json, "dynamodb"), "Keys");
 }

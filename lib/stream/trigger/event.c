@@ -3,16 +3,16 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/minmax.h"
+#include "core/json/json_view.h"
 #include "stream/trigger/definition.h"
-#include "stream/trigger/json.h"
 
 #include <inttypes.h>
 
 struct tc_slice trigger_respell_identity(struct tc_slice record, struct tc_arena *arena) {
     static const char identity[] =
         "{\"type\":\"Service\",\"principalId\":\"dynamodb.amazonaws.com\"}";
-    struct tc_slice old = trigger_json_get(record, "userIdentity");
-    if (trigger_json_type(old) != JSON_OBJECT)
+    struct tc_slice old = json_view_get(record, "userIdentity");
+    if (json_view_type(old) != JSON_OBJECT)
         return record;
     struct tc_buf text = {0};
     size_t offset = (size_t)(old.data - record.data);
@@ -47,7 +47,7 @@ void trigger_put_event(struct tc_buf *out, struct trigger_batch batch, const cha
 /* An identifier that is not in the batch gives 0, so that the whole batch fails. */
 static size_t position_of(struct tc_slice identifier, struct trigger_batch batch) {
     struct trigger_sequence wanted;
-    (void)trigger_json_copy(identifier, wanted.text, sizeof wanted.text);
+    (void)json_view_copy(identifier, wanted.text, sizeof wanted.text);
     for (size_t low = 0, high = batch.count; low < high;) {
         size_t middle = low + (high - low) / 2;
         int order = strcmp(batch.records[middle].sequence.text, wanted.text);
@@ -65,18 +65,18 @@ size_t trigger_webhook_acknowledged(struct tc_slice response, struct trigger_bat
     const struct tc_slice byte_order_mark = TC_SLICE_LIT("\xef\xbb\xbf");
     if (tc_slice_has_prefix(response, byte_order_mark))
         response = tc_slice_from(response, byte_order_mark.len);
-    if (trigger_json_type(response) != JSON_OBJECT)
+    if (json_view_type(response) != JSON_OBJECT)
         return batch.count;
-    if (trigger_json_document(response).len == 0)
+    if (json_view_document(response).len == 0)
         return 0;
-    struct tc_slice failures = trigger_json_get(response, "batchItemFailures");
-    enum json_type type = trigger_json_type(failures);
+    struct tc_slice failures = json_view_get(response, "batchItemFailures");
+    enum json_type type = json_view_type(failures);
     if (type != JSON_ARRAY)
         return type == JSON_END || type == JSON_NULL ? batch.count : 0;
     size_t count = batch.count;
     struct tc_arena arena = {0};
-    for (struct trigger_json_cursor c = trigger_json_open(failures, &arena); trigger_json_next(&c);)
-        count = min_u64(count, position_of(trigger_json_get(c.value, "itemIdentifier"), batch));
+    for (struct json_cursor c = json_view_open(failures, &arena); json_view_next(&c);)
+        count = min_u64(count, position_of(json_view_get(c.value, "itemIdentifier"), batch));
     tc_arena_deinit(&arena);
     return count;
 }
@@ -85,7 +85,7 @@ size_t trigger_webhook_acknowledged(struct tc_slice response, struct trigger_bat
 
 /* Add a member of `object`. Returns false if there is no such member. */
 static bool copy_member(struct tc_buf *out, struct tc_slice object, const char *name) {
-    struct tc_slice value = trigger_json_get(object, name);
+    struct tc_slice value = json_view_get(object, name);
     if (value.len == 0)
         return false;
     json_add_raw(out, name, value);
@@ -104,7 +104,7 @@ static void put_kinesis_data(struct tc_buf *out, const struct trigger_record *r,
     json_add_text(out, "recordFormat", "application/json");
     json_add_text(out, "tableName", format->table);
     json_add_object(out, "dynamodb");
-    struct tc_slice change = trigger_json_get(r->json, "dynamodb");
+    struct tc_slice change = json_view_get(r->json, "dynamodb");
     for (size_t i = 0; i < sizeof inner / sizeof *inner; i++)
         (void)copy_member(out, change, inner[i]);
     if (format->microseconds)
@@ -141,20 +141,19 @@ void trigger_put_kinesis(struct tc_buf *out, struct trigger_batch batch,
 size_t trigger_kinesis_acknowledged(struct tc_slice response, struct trigger_batch batch,
                                     bool *ret_stored, struct tc_slice *ret_code) {
     struct tc_arena arena = {0};
-    struct trigger_json_cursor c =
-        trigger_json_open(trigger_json_get(trigger_json_document(response), "Records"), &arena);
+    struct json_cursor c =
+        json_view_open(json_view_get(json_view_document(response), "Records"), &arena);
     size_t count = 0, leading = 0;
     *ret_code = TC_SLICE_EMPTY;
-    for (; count < batch.count && trigger_json_next(&c); count++) {
-        const struct tc_slice code = trigger_json_get(c.value, "ErrorCode");
-        const bool failed = trigger_json_text(code, &arena).len > 0;
+    for (; count < batch.count && json_view_next(&c); count++) {
+        const struct tc_slice code = json_view_get(c.value, "ErrorCode");
+        const bool failed = json_view_text(code, &arena).len > 0;
         ret_stored[count] =
-            !failed &&
-            trigger_json_type(trigger_json_get(c.value, "SequenceNumber")) == JSON_STRING;
+            !failed && json_view_type(json_view_get(c.value, "SequenceNumber")) == JSON_STRING;
         if (failed && ret_code->len == 0)
             *ret_code = code;
     }
-    if (count < batch.count || trigger_json_next(&c)) /* results are matched by their position */
+    if (count < batch.count || json_view_next(&c)) /* results are matched by their position */
         memset(ret_stored, 0, batch.count * sizeof *ret_stored);
     while (leading < batch.count && ret_stored[leading])
         leading++;

@@ -1,7 +1,7 @@
 #include "stream/trigger/filter.h"
 
+#include "core/json/json_view.h"
 #include "core/number/number.h"
-#include "stream/trigger/json.h"
 
 /* Checking and matching are the same walk, which visits every part of the pattern. A pattern is
  * checked by matching it against an absent value. */
@@ -29,11 +29,11 @@ static bool is(struct tc_slice text, const char *word) {
 }
 
 static struct leaf leaf_of(struct walk *w, struct tc_slice name, struct tc_slice value) {
-    struct leaf v = {.type = trigger_json_type(value), .text = value};
+    struct leaf v = {.type = json_view_type(value), .text = value};
     if (v.type == JSON_OBJECT || v.type == JSON_ARRAY)
         v.type = JSON_END;
     if (v.type == JSON_STRING)
-        v.text = trigger_json_text(value, &w->arena);
+        v.text = json_view_text(value, &w->arena);
     if (v.type == JSON_NUMBER || (v.type == JSON_STRING && (is(name, "N") || is(name, "NS"))))
         v.is_number = number_parse(v.text, &v.number, NULL) == TC_OK;
     return v;
@@ -53,11 +53,11 @@ static bool equal_ignoring_case(struct tc_slice a, struct tc_slice b) {
 }
 
 /* Read the operator and operand of {"operator": operand}. */
-static struct trigger_json_cursor open_operator(struct walk *w, struct tc_slice object) {
-    struct trigger_json_cursor c = trigger_json_open(object, &w->arena);
-    bool has_one = trigger_json_next(&c);
-    struct trigger_json_cursor rest = c;
-    if (!has_one || trigger_json_next(&rest))
+static struct json_cursor open_operator(struct walk *w, struct tc_slice object) {
+    struct json_cursor c = json_view_open(object, &w->arena);
+    bool has_one = json_view_next(&c);
+    struct json_cursor rest = c;
+    if (!has_one || json_view_next(&rest))
         (void)reject(w, "an object in a list must have exactly one operator");
     return c;
 }
@@ -79,14 +79,14 @@ static bool match_text(struct walk *w, struct tc_slice op, struct tc_slice opera
     if (!is_whole && !is(op, "prefix") && !is(op, "suffix"))
         return reject(w, "unknown or misplaced operator; the operators are prefix, suffix, "
                          "equals-ignore-case, anything-but, numeric and exists");
-    if (!is_whole && trigger_json_type(operand) == JSON_OBJECT) {
-        struct trigger_json_cursor inner = open_operator(w, operand);
+    if (!is_whole && json_view_type(operand) == JSON_OBJECT) {
+        struct json_cursor inner = open_operator(w, operand);
         ignores_case = is(inner.name, "equals-ignore-case");
         operand = ignores_case ? inner.value : operand;
     }
-    if (trigger_json_type(operand) != JSON_STRING)
+    if (json_view_type(operand) != JSON_STRING)
         return reject(w, "prefix, suffix and equals-ignore-case take a string");
-    struct tc_slice wanted = trigger_json_text(operand, &w->arena), part = v->text;
+    struct tc_slice wanted = json_view_text(operand, &w->arena), part = v->text;
     if (v->type != JSON_STRING || part.len < wanted.len)
         return false;
     if (is(op, "prefix"))
@@ -98,15 +98,15 @@ static bool match_text(struct walk *w, struct tc_slice op, struct tc_slice opera
 
 static bool match_numeric(struct walk *w, struct tc_slice operand, const struct leaf *v) {
     static const char usage[] = "numeric takes one or two comparisons, as in [\">\", 0, \"<=\", 5]";
-    struct trigger_json_cursor c = trigger_json_open(operand, &w->arena);
+    struct json_cursor c = json_view_open(operand, &w->arena);
     bool matches = v->is_number;
     size_t count = 0;
-    for (; !c.is_object && trigger_json_next(&c); count++) {
-        struct tc_slice op = trigger_json_text(c.value, &w->arena);
+    for (; !c.is_object && json_view_next(&c); count++) {
+        struct tc_slice op = json_view_text(c.value, &w->arena);
         bool below = is(op, "<") || is(op, "<="), above = is(op, ">") || is(op, ">=");
         bool equal = is(op, "=") || is(op, "<=") || is(op, ">=");
         struct number bound;
-        if (!(below || above || equal) || !trigger_json_next(&c) ||
+        if (!(below || above || equal) || !json_view_next(&c) ||
             number_parse(c.value, &bound, NULL) != TC_OK)
             return reject(w, usage);
         int order = matches ? tc_slice_cmp(number_slice(&v->number), number_slice(&bound)) : 0;
@@ -116,27 +116,27 @@ static bool match_numeric(struct walk *w, struct tc_slice operand, const struct 
 }
 
 static bool match_anything_but(struct walk *w, struct tc_slice operand, const struct leaf *v) {
-    struct trigger_json_cursor inner = {.value = operand};
-    if (trigger_json_type(operand) == JSON_OBJECT)
+    struct json_cursor inner = {.value = operand};
+    if (json_view_type(operand) == JSON_OBJECT)
         inner = open_operator(w, operand);
-    struct trigger_json_cursor list = {.value = inner.value};
-    if (trigger_json_type(inner.value) == JSON_ARRAY) {
-        list = trigger_json_open(inner.value, &w->arena);
-        if (!trigger_json_next(&list))
+    struct json_cursor list = {.value = inner.value};
+    if (json_view_type(inner.value) == JSON_ARRAY) {
+        list = json_view_open(inner.value, &w->arena);
+        if (!json_view_next(&list))
             return reject(w, "a list must not be empty");
     }
     bool excluded = false;
     do {
         excluded |= inner.is_object ? match_text(w, inner.name, list.value, v)
                                     : match_literal(w, list.value, v);
-    } while (trigger_json_next(&list));
+    } while (json_view_next(&list));
     return v->type != JSON_END && !excluded;
 }
 
 static bool match_rule(struct walk *w, struct tc_slice rule, const struct leaf *v) {
-    if (trigger_json_type(rule) != JSON_OBJECT)
+    if (json_view_type(rule) != JSON_OBJECT)
         return match_literal(w, rule, v);
-    struct trigger_json_cursor op = open_operator(w, rule);
+    struct json_cursor op = open_operator(w, rule);
     if (is(op.name, "numeric"))
         return match_numeric(w, op.value, v);
     if (is(op.name, "anything-but"))
@@ -155,50 +155,50 @@ static bool match_object(struct walk *w, struct tc_slice pattern, struct tc_slic
 /* Match a list of alternatives, which are patterns under "$or" and rules elsewhere. */
 static bool match_list(struct walk *w, struct tc_slice name, struct tc_slice list,
                        struct tc_slice value) {
-    struct trigger_json_cursor c = trigger_json_open(list, &w->arena);
-    if (c.is_object || !trigger_json_next(&c))
+    struct json_cursor c = json_view_open(list, &w->arena);
+    if (c.is_object || !json_view_next(&c))
         return reject(w, "expected a list that is not empty, as in {\"eventName\": [\"INSERT\"]}");
     const struct leaf v = leaf_of(w, name, value);
     bool matches = false;
     do {
         matches |= is(name, "$or") ? match_object(w, c.value, value) : match_rule(w, c.value, &v);
-    } while (trigger_json_next(&c));
+    } while (json_view_next(&c));
     return matches;
 }
 
 /* An array in the record matches if one of its elements does. */
 static bool match_field(struct walk *w, struct tc_slice name, struct tc_slice pattern,
                         struct tc_slice value) {
-    struct trigger_json_cursor c = trigger_json_open(value, &w->arena);
-    if (c.is_object || !trigger_json_next(&c))
-        return trigger_json_type(pattern) == JSON_OBJECT ? match_object(w, pattern, value)
-                                                         : match_list(w, name, pattern, value);
+    struct json_cursor c = json_view_open(value, &w->arena);
+    if (c.is_object || !json_view_next(&c))
+        return json_view_type(pattern) == JSON_OBJECT ? match_object(w, pattern, value)
+                                                      : match_list(w, name, pattern, value);
     bool matches;
     do {
         struct walk element = {0}; /* so that memory does not grow with the array */
         matches = match_field(&element, name, pattern, c.value);
         tc_arena_deinit(&element.arena);
-    } while (!matches && trigger_json_next(&c));
+    } while (!matches && json_view_next(&c));
     return matches;
 }
 
 static bool match_object(struct walk *w, struct tc_slice pattern, struct tc_slice value) {
-    struct trigger_json_cursor c = trigger_json_open(pattern, &w->arena);
-    if (!c.is_object || !trigger_json_next(&c))
+    struct json_cursor c = json_view_open(pattern, &w->arena);
+    if (!c.is_object || !json_view_next(&c))
         return reject(w, "a pattern must be an object with at least one field");
     bool matches = true;
     do {
         matches &= is(c.name, "$or")
                        ? match_list(w, c.name, c.value, value)
-                       : match_field(w, c.name, c.value, trigger_json_member(value, c.name));
-    } while (trigger_json_next(&c));
+                       : match_field(w, c.name, c.value, json_view_member(value, c.name));
+    } while (json_view_next(&c));
     return matches;
 }
 
 const char *trigger_filter_check(struct tc_slice pattern) {
     if (pattern.len > TRIGGER_FILTER_BYTES_MAX)
         return "the pattern is longer than 4096 bytes";
-    if (trigger_json_document(pattern).len == 0)
+    if (json_view_document(pattern).len == 0)
         return "the pattern is not valid JSON";
     struct walk w = {0};
     (void)match_object(&w, pattern, TC_SLICE_EMPTY);
@@ -222,11 +222,11 @@ static bool is_listed(struct tc_slice name, const char *list) {
 
 static void check_fields(struct walk *w, struct tc_slice pattern, const char *fields,
                          const char *problem) {
-    struct trigger_json_cursor c = trigger_json_open(pattern, &w->arena);
-    while (c.is_object && trigger_json_next(&c)) {
+    struct json_cursor c = json_view_open(pattern, &w->arena);
+    while (c.is_object && json_view_next(&c)) {
         if (is(c.name, "$or")) {
-            struct trigger_json_cursor list = trigger_json_open(c.value, &w->arena);
-            while (trigger_json_next(&list))
+            struct json_cursor list = json_view_open(c.value, &w->arena);
+            while (json_view_next(&list))
                 check_fields(w, list.value, fields, problem);
         } else if (!is_listed(c.name, fields)) {
             (void)reject(w, problem);

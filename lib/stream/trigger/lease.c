@@ -1,6 +1,6 @@
 #include "stream/trigger/lease.h"
 
-#include "stream/trigger/json.h"
+#include "core/json/json_view.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -86,7 +86,7 @@ void trigger_put_scan(struct tc_buf *out, struct tc_slice after) {
 /* ---- responses */
 
 static struct tc_slice attribute(struct tc_slice item, const char *name, struct tc_arena *arena) {
-    return trigger_json_text(trigger_json_get(trigger_json_get(item, name), "S"), arena);
+    return json_view_text(json_view_get(json_view_get(item, name), "S"), arena);
 }
 
 static bool parse_hex(struct tc_slice text, uint64_t *ret_value) {
@@ -122,11 +122,11 @@ static bool parse_row(struct tc_slice item, struct tc_arena *arena, struct trigg
 
 tc_err trigger_parse_scan(struct tc_slice response, struct tc_buf *rows, size_t *skipped,
                           struct tc_slice *ret_after) {
-    struct tc_slice page = trigger_json_document(response), items = trigger_json_get(page, "Items");
-    if (trigger_json_type(items) != JSON_ARRAY)
+    struct tc_slice page = json_view_document(response), items = json_view_get(page, "Items");
+    if (json_view_type(items) != JSON_ARRAY)
         return TC_EINVAL;
     struct tc_arena arena = {0};
-    for (struct trigger_json_cursor c = trigger_json_open(items, &arena); trigger_json_next(&c);) {
+    for (struct json_cursor c = json_view_open(items, &arena); json_view_next(&c);) {
         struct trigger_row row = {0};
         if (parse_row(c.value, &arena, &row))
             tc_buf_append(rows, &row, sizeof row);
@@ -134,6 +134,6 @@ tc_err trigger_parse_scan(struct tc_slice response, struct tc_buf *rows, size_t 
             ++*skipped;
     }
     tc_arena_deinit(&arena);
-    *ret_after = trigger_json_get(page, "LastEvaluatedKey");
+    *ret_after = json_view_get(page, "LastEvaluatedKey");
     return TC_OK;
 }

@@ -5,7 +5,7 @@
 #include "cli/sql/grid.h"
 #include "cli/sql/render.h"
 #include "cli/sql/split.h"
-#include "stream/trigger/json.h"
+#include "core/json/json_view.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -18,10 +18,10 @@ static void fuzz_script(struct tc_slice input) {
 }
 
 static void fuzz_output(struct tc_slice input) {
-    const struct tc_slice json = trigger_json_document(input);
+    const struct tc_slice json = json_view_document(input);
     struct tc_buf out = {0};
     sql_render_item(&out, json, SQL_FORMAT_DYNAMODB_JSON);
-    TC_ASSERT(trigger_json_document(tc_buf_slice(&out)).len == out.len);
+    TC_ASSERT(json_view_document(tc_buf_slice(&out)).len == out.len);
     sql_render_item(&out, json, SQL_FORMAT_JSON);
     sql_render_text(&out, input);
     sql_grid_render(&out, &(struct sql_grid){json, TC_SLICE_LIT("[\"b\"]"), 0, 60});

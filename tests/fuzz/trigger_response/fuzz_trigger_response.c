@@ -1,15 +1,15 @@
 /* Parses arbitrary bytes as each response that tercet-trigger reads, and as a definition. Whatever
  * the daemon builds from an accepted response must be valid JSON. */
 #include "base/assert.h"
+#include "core/json/json_view.h"
 #include "stream/trigger/definition.h"
 #include "stream/trigger/event.h"
-#include "stream/trigger/json.h"
 #include "stream/trigger/lease.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_json(struct tc_buf *text) {
-    TC_ASSERT(trigger_json_document(tc_buf_slice(text)).len == text->len);
+    TC_ASSERT(json_view_document(tc_buf_slice(text)).len == text->len);
     tc_buf_deinit(text);
 }
 
