@@ -6,6 +6,7 @@
 #include "cli/transfer/endpoint.h"
 #include "cli/transfer/table_info.h"
 #include "cluster/admin/clock.h"
+#include "core/json/json.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -102,14 +103,17 @@ static bool is_active(const struct tc_buf *response) {
 static bool ensure_table(const struct bench_target *t, bool *ret_new) {
     struct tc_buf name = {0}, body = {0}, response = {0};
     long status = 0;
-    tc_buf_printf(&name, "{\"TableName\":\"%s\"}", t->table);
-    tc_buf_printf(&body,
-                  "{\"TableName\":\"%s\",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":["
-                  "{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"},"
-                  "{\"AttributeName\":\"sk\",\"KeyType\":\"RANGE\"}],\"AttributeDefinitions\":["
-                  "{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"},"
-                  "{\"AttributeName\":\"sk\",\"AttributeType\":\"N\"}]}",
-                  t->table);
+    json_begin(&name);
+    json_add_text(&name, "TableName", t->table);
+    json_close(&name, "}");
+    json_begin(&body);
+    json_add_text(&body, "TableName", t->table);
+    tc_buf_append_str(&body,
+                      ",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":["
+                      "{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"},"
+                      "{\"AttributeName\":\"sk\",\"KeyType\":\"RANGE\"}],\"AttributeDefinitions\":["
+                      "{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"},"
+                      "{\"AttributeName\":\"sk\",\"AttributeType\":\"N\"}]}");
     tc_err err = bench_call(t, "DescribeTable", tc_buf_slice(&name), &status, &response);
     *ret_new = err == TC_OK && status == 400 &&
                memmem(response.data, response.len, "ResourceNotFound", 16) != NULL;

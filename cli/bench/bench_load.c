@@ -2,6 +2,7 @@
 #include "bench.h"
 
 #include "base/assert.h"
+#include "core/json/json.h"
 #include "http/sigv4/sigv4.h"
 
 #include <math.h>
@@ -139,7 +140,9 @@ static void append_key(struct tc_buf *b, uint64_t record) {
 }
 
 static const char *append_put(struct tc_buf *b, const struct bench_target *t, uint64_t record) {
-    tc_buf_printf(b, "{\"TableName\":\"%s\",\"Item\":{", t->table);
+    json_begin(b);
+    json_add_text(b, "TableName", t->table);
+    tc_buf_append_str(b, ",\"Item\":{");
     append_key(b, record);
     tc_buf_append_str(b, ",\"field\":{\"S\":\"");
     uint8_t *at = tc_buf_extend(b, t->item_bytes);
@@ -150,17 +153,21 @@ static const char *append_put(struct tc_buf *b, const struct bench_target *t, ui
 }
 
 static const char *append_get(struct tc_buf *b, const struct bench_target *t, uint64_t record) {
-    tc_buf_printf(b, "{\"TableName\":\"%s\",\"ConsistentRead\":true,\"Key\":{", t->table);
+    json_begin(b);
+    json_add_text(b, "TableName", t->table);
+    tc_buf_append_str(b, ",\"ConsistentRead\":true,\"Key\":{");
     append_key(b, record);
-    tc_buf_append_str(b, "}}");
+    json_close(b, "}}");
     return "GetItem";
 }
 
 static const char *append_query(struct tc_buf *b, const struct bench_target *t, uint64_t record) {
+    json_begin(b);
+    json_add_text(b, "TableName", t->table);
     tc_buf_printf(b,
-                  "{\"TableName\":\"%s\",\"KeyConditionExpression\":\"pk = :p\","
+                  ",\"KeyConditionExpression\":\"pk = :p\","
                   "\"ExpressionAttributeValues\":{\":p\":{\"S\":\"user%012llu\"}}}",
-                  t->table, (unsigned long long)(record / BENCH_ITEMS_PER_KEY));
+                  (unsigned long long)(record / BENCH_ITEMS_PER_KEY));
     return "Query";
 }
 

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/name_text.h"
 #include "cli/common/printable.h"
+#include "core/json/json.h"
 
 #include <stdio.h>
 
@@ -23,11 +24,9 @@ static void request_next_page(struct export_segment *s) {
                   "{\"TableName\":\"%s\",\"ConsistentRead\":true,\"Segment\":%u,"
                   "\"TotalSegments\":%u",
                   s->run->table.name, s->index, s->run->segment_count);
-    if (s->next.len > 0) {
-        tc_buf_append_str(b, ",\"ExclusiveStartKey\":");
-        tc_buf_append_slice(b, tc_buf_slice(&s->next));
-    }
-    tc_buf_append_str(b, "}");
+    if (s->next.len > 0)
+        json_add_raw(b, "ExclusiveStartKey", tc_buf_slice(&s->next));
+    json_close(b, "}");
     s->busy = true;
     s->run->running++;
     client_send(s->run->client, &s->call, 0);

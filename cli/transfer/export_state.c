@@ -1,6 +1,7 @@
 #include "export.h"
 
 #include "base/assert.h"
+#include "core/json/json.h"
 
 #include <stdlib.h>
 
@@ -23,21 +24,20 @@ const struct export_format EXPORT_FORMATS[EXPORT_FORMAT_COUNT] = {
 
 tc_err export_state_save(struct export_run *run) {
     struct tc_buf b = {0};
-    tc_buf_printf(&b, "{\"version\":%d,\"table\":", VERSION);
-    json_put_string(&b, run->table.arn);
-    tc_buf_append_str(&b, ",\"tableId\":");
-    json_put_string(&b, run->table.id);
-    tc_buf_printf(&b, ",\"export\":\"%s\",\"format\":%d,\"compression\":%d,\"startedMs\":%llu",
-                  run->id, (int)run->format, (int)run->codec, (unsigned long long)run->started_ms);
-    tc_buf_printf(&b, ",\"billedBytes\":%llu,\"files\":",
-                  (unsigned long long)transfer_export_billed_bytes(run->out, false));
-    json_put_string(&b, transfer_export_files(run->out));
-    tc_buf_append_str(&b, ",\"segments\":[");
+    json_begin(&b);
+    json_add_i64(&b, "version", VERSION);
+    json_add_string(&b, "table", run->table.arn);
+    json_add_string(&b, "tableId", run->table.id);
+    json_add_text(&b, "export", run->id);
+    json_add_i64(&b, "format", (int)run->format);
+    json_add_i64(&b, "compression", (int)run->codec);
+    json_add_u64(&b, "startedMs", run->started_ms);
+    json_add_u64(&b, "billedBytes", transfer_export_billed_bytes(run->out, false));
+    json_add_string(&b, "files", transfer_export_files(run->out));
+    json_add_array(&b, "segments");
     for (uint32_t i = 0; i < run->segment_count; i++) {
         const struct export_segment *s = &run->segments[i];
-        if (i > 0)
-            tc_buf_append_u8(&b, ',');
-        json_put_string(&b, s->done ? tc_slice_str(DONE) : tc_buf_slice(&s->next));
+        json_add_string(&b, NULL, s->done ? tc_slice_str(DONE) : tc_buf_slice(&s->next));
     }
     tc_buf_append_str(&b, "]}\n");
     tc_err err = transfer_place_write(run->place, run->state_name, tc_buf_slice(&b));

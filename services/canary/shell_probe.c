@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/period.h"
+#include "core/json/json.h"
 #include "engine/system/system.h"
 #include "http/sigv4/sigv4.h"
 #include "shell_request.h"
@@ -73,12 +74,13 @@ static void handle_counter_too_high(struct probe *p, const char *what, uint64_t 
 /* The zone's table does not exist at first. Create it, and tolerate failures for a while. */
 static void create_table(struct probe *p) {
     tc_buf_clear(&p->body);
-    tc_buf_printf(&p->body,
-                  "{\"TableName\":\"%s\",\"BillingMode\":\"PAY_PER_REQUEST\","
+    json_begin(&p->body);
+    json_add_text(&p->body, "TableName", p->table);
+    tc_buf_append_str(
+        &p->body, ",\"BillingMode\":\"PAY_PER_REQUEST\","
                   "\"DeletionProtectionEnabled\":true,"
                   "\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}],"
-                  "\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}]}",
-                  p->table);
+                  "\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}]}");
     struct request_result r = request_send(p, "CreateTable");
     DAEMON_INFO(p->config.log, "table created: router=%s table=%s outcome=%s", p->config.router,
                 p->table, r.outcome[0] ? r.outcome : "ok");
@@ -101,9 +103,12 @@ static bool is_table_new(struct probe *p, const struct request_result *r) {
 /* Read the counter consistently. Returns false if the request failed. A missing item reads as 0. */
 static bool read_counter(struct probe *p, uint64_t *ret_value) {
     tc_buf_clear(&p->body);
-    tc_buf_printf(&p->body,
-                  "{\"TableName\":\"%s\",\"Key\":{\"pk\":{\"S\":\"%s\"}},\"ConsistentRead\":true}",
-                  p->table, p->key);
+    json_begin(&p->body);
+    json_add_text(&p->body, "TableName", p->table);
+    json_add_object(&p->body, "Key");
+    json_add_object(&p->body, "pk");
+    json_add_text(&p->body, "S", p->key);
+    tc_buf_append_str(&p->body, "}},\"ConsistentRead\":true}");
     struct request_result r = request_send(p, "GetItem");
     if (is_table_new(p, &r))
         return false;
@@ -115,11 +120,16 @@ static bool read_counter(struct probe *p, uint64_t *ret_value) {
 static void write_counter(struct probe *p) {
     uint64_t next = ++p->tried;
     tc_buf_clear(&p->body);
+    json_begin(&p->body);
+    json_add_text(&p->body, "TableName", p->table);
+    json_add_object(&p->body, "Item");
+    json_add_object(&p->body, "pk");
+    json_add_text(&p->body, "S", p->key);
     tc_buf_printf(&p->body,
-                  "{\"TableName\":\"%s\",\"Item\":{\"pk\":{\"S\":\"%s\"},\"n\":{\"N\":\"%" PRIu64
+                  "},\"n\":{\"N\":\"%" PRIu64
                   "\"}},\"ConditionExpression\":\"attribute_not_exists(pk) OR n < :n\","
                   "\"ExpressionAttributeValues\":{\":n\":{\"N\":\"%" PRIu64 "\"}}}",
-                  p->table, p->key, next, next);
+                  next, next);
     struct request_result r = request_send(p, "PutItem");
     if (strcmp(r.outcome, "ConditionalCheckFailedException") == 0) {
         handle_counter_too_high(p, "the counter has a value that was never written", next);

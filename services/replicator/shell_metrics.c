@@ -30,19 +30,20 @@ void shell_status(void *shell, struct tc_buf *ret_json) {
     pthread_mutex_lock(&s->lock);
     const Tercet__Pb__ReplicatorStatus *status = shell_describe(s, &arena);
     pthread_mutex_unlock(&s->lock);
-    tc_buf_printf(ret_json, "{\"region\":\"%s\",\"tables\":%zu,\"peers\":{", status->region,
-                  status->n_tables);
+    json_begin(ret_json);
+    json_add_text(ret_json, "region", status->region);
+    json_add_u64(ret_json, "tables", status->n_tables);
+    json_add_object(ret_json, "peers");
     for (size_t i = 0; i < status->n_regions; i++) {
         const Tercet__Pb__RegionHealth *h = status->regions[i];
-        tc_buf_append_str(ret_json, i ? "," : "");
-        json_put_string(ret_json, tc_slice_str(h->region));
-        tc_buf_printf(ret_json,
-                      ":{\"round_trip_ms\":%" PRIu64 ",\"clock_ahead_ms\":%" PRId64 ",\"problem\":",
-                      h->round_trip_ms, h->clock_ahead_ms);
-        json_put_string(ret_json, tc_slice_str(h->problem));
-        tc_buf_append_u8(ret_json, '}');
+        json_add_name(ret_json, tc_slice_str(h->region));
+        json_begin(ret_json);
+        json_add_u64(ret_json, "round_trip_ms", h->round_trip_ms);
+        json_add_i64(ret_json, "clock_ahead_ms", h->clock_ahead_ms);
+        json_add_text(ret_json, "problem", h->problem);
+        json_close(ret_json, "}");
     }
-    tc_buf_append_str(ret_json, "}}");
+    json_close(ret_json, "}}");
     tc_arena_deinit(&arena);
 }
 

@@ -116,10 +116,8 @@ static void append_source(struct bulk_output *o, const char *object) {
 }
 
 static void append_image(struct tc_buf *out, const char *name, struct tc_slice item) {
-    if (item.len == 0)
-        return;
-    tc_buf_printf(out, ",\"%s\":", name);
-    json_item_write(out, item);
+    if (item.len > 0)
+        json_add_item(out, name, item);
 }
 
 tc_err bulk_output_add(struct bulk_output *o, enum bulk_report report,
@@ -133,7 +131,7 @@ tc_err bulk_output_add(struct bulk_output *o, enum bulk_report report,
     append_source(o, entry->object);
     tc_buf_printf(&o->line, ",\"itemIndex\":%" PRIu64 "},\"errorMessages\":[", entry->index);
     json_put_string(&o->line, entry->message);
-    tc_buf_append_u8(&o->line, ']');
+    json_close(&o->line, "]");
     bulk_make_utf8(&o->line);
     append_image(&o->line, "newImage", entry->new_item);
     append_image(&o->line, "oldImage", entry->old_item);
@@ -167,8 +165,7 @@ tc_err bulk_output_manifest(struct bulk_output *o, const struct transfer_found *
         uint64_t result = object_result(o->record, i), items = result / BULK_OBJECT_STATUSES;
         const char *name = transfer_found_name(input, i);
         append_source(o, name);
-        tc_buf_append_str(&o->line, ",\"etag\":");
-        json_put_string(&o->line, tc_slice_str(bulk_etags_get(etags, name)));
+        json_add_text(&o->line, "etag", bulk_etags_get(etags, name));
         tc_buf_append_str(&o->line, ",\"processedRanges\":[");
         if (items > 0)
             tc_buf_printf(&o->line, "[0,%" PRIu64 "]", items - 1);

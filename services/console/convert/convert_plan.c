@@ -1,5 +1,6 @@
 /* Reports what a PartiQL statement would do, with the parser and planner that routers use. */
 #include "convert_private.h"
+#include "core/json/json.h"
 #include "core/partiql/partiql.h"
 
 static const char *const VERBS[] = {
@@ -21,8 +22,7 @@ static tc_err put_plan(struct conversion *c, const struct partiql_statement *sta
     }
     struct partiql_plan plan;
     TC_TRY(partiql_plan(statement, &schema, &c->arena, &plan, &c->why));
-    tc_buf_append_str(c->out, ",\"scans\":");
-    json_put_bool(c->out, plan.operation == PARTIQL_SCAN);
+    json_add_bool(c->out, "scans", plan.operation == PARTIQL_SCAN);
     return TC_OK;
 }
 
@@ -32,12 +32,12 @@ tc_err convert__plan(struct conversion *c) {
         return convert__fail(c, "The statement is empty.");
     struct partiql_statement statement;
     TC_TRY(partiql_parse(&source, &c->arena, &statement, &c->why));
-    tc_buf_printf(c->out, "{\"verb\":\"%s\",\"table\":", VERBS[statement.verb]);
-    json_put_string(c->out, statement.table);
-    tc_buf_append_str(c->out, ",\"index\":");
-    json_put_string(c->out, statement.index.data ? statement.index : TC_SLICE_LIT(""));
+    json_begin(c->out);
+    json_add_text(c->out, "verb", VERBS[statement.verb]);
+    json_add_string(c->out, "table", statement.table);
+    json_add_string(c->out, "index", statement.index);
     if (c->key_count > 0)
         TC_TRY(put_plan(c, &statement));
-    tc_buf_append_str(c->out, "}");
+    json_close(c->out, "}");
     return TC_OK;
 }

@@ -26,11 +26,10 @@ void job_fail(struct job *j, struct failure failure) {
     j->http->status = failure.status;
     j->media_type = JSON_TYPE;
     tc_buf_clear(out);
-    tc_buf_append_str(out, "{\"__type\":");
-    json_put_string(out, tc_slice_str(failure.type));
-    tc_buf_append_str(out, ",\"message\":");
-    json_put_string(out, tc_slice_str(failure.message));
-    tc_buf_append_u8(out, '}');
+    json_begin(out);
+    json_add_text(out, "__type", failure.type);
+    json_add_text(out, "message", failure.message);
+    json_close(out, "}");
 }
 
 void job_respond(struct job *j) {
