@@ -11,7 +11,7 @@
 #include "base/assert.h"
 #include "cluster/catalog/shared.h"
 #include "daemon/key_providers/url.h"
-#include "daemon/queue.h"
+#include "daemon/pool.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "env/posix/posix.h"
 #include "metrics.h"
@@ -52,9 +52,7 @@ struct shell_event {
 
 struct shell_thread {
     struct shell *shell;
-    pthread_t id;
     pthread_cond_t resumed;
-    struct daemon_queue *lane; /* of a worker */
 };
 
 struct shell {
@@ -67,12 +65,13 @@ struct shell {
     struct route *route;
     struct admit *admit;
     struct streams_client *streams;
-    struct shell_thread threads[SHELL_THREADS]; /* the loop is the first */
+    struct shell_thread threads[SHELL_THREADS];
     size_t thread_count;
     char addr[RPC_NAME_BYTES_MAX], region_addr[RPC_NAME_BYTES_MAX];
 
     /* thread-safe */
-    struct daemon_queue events, lanes[SHELL_LANES];
+    struct daemon_queue events;
+    struct daemon_pool loop, lanes[SHELL_LANES], maintainers, poller;
     struct catalog_shared catalog;  /* never called while the lock is held */
     _Atomic uint64_t request_bytes; /* of the calls that have no response yet */
 
@@ -115,10 +114,10 @@ void shell_deinit(struct shell *s);
 
 /* ---- the threads, which start without the lock */
 
-void *shell_run_loop(void *thread);
-void *shell_run_poller(void *thread);
-void *shell_run_maintainer(void *thread);
-void *shell_run_worker(void *thread);
+void shell_run_loop(void *thread);
+void shell_run_poller(void *thread);
+void shell_run_maintainer(void *thread);
+void shell_serve_queued(void *thread, struct tc_list *link);
 
 /* ---- shell_loop.c */
 

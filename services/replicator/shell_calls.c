@@ -92,25 +92,21 @@ static tc_err serve_blocking(struct global_task *t, const struct served_call *c,
     return TC_OK;
 }
 
-void *shell_run_worker(void *user) {
-    struct shell_thread *thread = user;
-    struct shell *s = thread->shell;
-    for (struct tc_list *link; (link = daemon_queue_pop(thread->lane, UINT64_MAX)) != NULL;) {
-        struct served_call *c = TC_CONTAINER(link, struct served_call, event.link);
-        Tercet__Pb__RegionReply reply = TERCET__PB__REGION_REPLY__INIT;
-        pthread_mutex_lock(&s->lock);
-        if (c->received_ns != 0)
-            c->started_ns = daemon_now_ns();
-        struct global_task t = shell_task(thread);
-        const tc_err err = serve_blocking(&t, c, &reply);
-        pthread_mutex_unlock(&s->lock);
-        if (err == TC_OK)
-            respond(c, err, &reply);
-        else
-            reject(c, err, "%s", t.problem[0] ? t.problem : tc_err_text(err));
-        tc_arena_deinit(&t.arena);
-    }
-    return NULL;
+void shell_serve_queued(void *thread, struct tc_list *link) {
+    struct shell *s = ((struct shell_thread *)thread)->shell;
+    struct served_call *c = TC_CONTAINER(link, struct served_call, event.link);
+    Tercet__Pb__RegionReply reply = TERCET__PB__REGION_REPLY__INIT;
+    pthread_mutex_lock(&s->lock);
+    if (c->received_ns != 0)
+        c->started_ns = daemon_now_ns();
+    struct global_task t = shell_task(thread);
+    const tc_err err = serve_blocking(&t, c, &reply);
+    pthread_mutex_unlock(&s->lock);
+    if (err == TC_OK)
+        respond(c, err, &reply);
+    else
+        reject(c, err, "%s", t.problem[0] ? t.problem : tc_err_text(err));
+    tc_arena_deinit(&t.arena);
 }
 
 /* ---- the loop */
@@ -135,7 +131,7 @@ static void dispatch(struct shell *s, struct served_call *c) {
     } else if (c->request->status) {
         reply.status = shell_describe(s, &c->arena);
         respond(c, TC_OK, &reply);
-    } else if (!daemon_queue_push(&s->lanes[lane_of(c)], &c->event.link)) {
+    } else if (!daemon_pool_submit(&s->lanes[lane_of(c)], &c->event.link)) {
         reject_while_stopping(c);
     }
 }

@@ -13,7 +13,10 @@ void shell_init(struct shell *s) {
     daemon_cond_init(&s->maintenance_due);
     daemon_queue_init(&s->events);
     for (size_t i = 0; i < SHELL_LANES; i++)
-        daemon_queue_init(&s->lanes[i]);
+        daemon_pool_init(&s->lanes[i], "worker", shell_serve_queued);
+    daemon_pool_init_loop(&s->loop, "loop", shell_run_loop);
+    daemon_pool_init_loop(&s->maintainers, "maintainer", shell_run_maintainer);
+    daemon_pool_init_loop(&s->poller, "poller", shell_run_poller);
     (void)snprintf(s->not_ready, sizeof s->not_ready, "the system tables have not been read yet");
 
     tercet__pb__region_record__init(&s->self);
@@ -110,20 +113,17 @@ static tc_err start_servers(struct shell *s, struct daemon_rpc *rpc) {
     return listen_on(s, s->region_rpc, region, &s->options.region_advertise, s->region_addr);
 }
 
-static tc_err start_threads(struct shell *s, size_t count, void *(*run)(void *), const char *name,
-                            struct daemon_queue *lane) {
+static tc_err start_threads(struct shell *s, struct daemon_pool *pool, size_t count) {
     for (size_t i = 0; i < count; i++) {
         TC_ASSERT(s->thread_count < SHELL_THREADS);
-        struct shell_thread *thread = &s->threads[s->thread_count];
-        *thread = (struct shell_thread){.shell = s, .lane = lane};
+        struct shell_thread *thread = &s->threads[s->thread_count++];
+        *thread = (struct shell_thread){.shell = s};
         daemon_cond_init(&thread->resumed);
-        if (pthread_create(&thread->id, NULL, run, thread) != 0) {
+        if (daemon_pool_add_thread(pool, thread) != TC_OK) {
             DAEMON_ERROR(s->daemon->log,
                          "cannot start a thread: help=\"raise the limit of tasks\"");
             return TC_ENOMEM;
         }
-        pthread_setname_np(thread->id, name);
-        s->thread_count++;
     }
     return TC_OK;
 }
@@ -132,12 +132,12 @@ tc_err shell_start(struct shell *s, struct daemon_rpc *rpc) {
     TC_TRY(daemon_rpc_start(rpc, s->daemon));
     TC_TRY(start_region_rpc(s));
     TC_TRY(open_clients(s, rpc->rpc));
-    TC_TRY(start_threads(s, 1, shell_run_loop, "loop", NULL));
+    TC_TRY(start_threads(s, &s->loop, 1));
     for (size_t i = 0; i < SHELL_LANES; i++)
-        TC_TRY(start_threads(s, SHELL_LANE_WORKERS, shell_run_worker, "worker", &s->lanes[i]));
-    TC_TRY(start_threads(s, SHELL_MAINTAINERS, shell_run_maintainer, "maintainer", NULL));
+        TC_TRY(start_threads(s, &s->lanes[i], SHELL_LANE_WORKERS));
+    TC_TRY(start_threads(s, &s->maintainers, SHELL_MAINTAINERS));
     TC_TRY(start_servers(s, rpc));
-    return start_threads(s, 1, shell_run_poller, "poller", NULL);
+    return start_threads(s, &s->poller, 1);
 }
 
 void shell_stop(struct shell *s) {
@@ -149,18 +149,19 @@ void shell_stop(struct shell *s) {
     for (size_t i = 0; i < s->thread_count; i++)
         pthread_cond_signal(&s->threads[i].resumed);
     for (size_t i = 0; i < SHELL_LANES; i++)
-        daemon_queue_close(&s->lanes[i]);
+        daemon_pool_halt(&s->lanes[i]);
     pthread_mutex_unlock(&s->lock);
 
     rpc_stop(s->region_rpc); /* cancels the calls that tasks are waiting for */
-    for (size_t i = 1; i < s->thread_count; i++)
-        pthread_join(s->threads[i].id, NULL);
+    for (size_t i = 0; i < SHELL_LANES; i++)
+        daemon_pool_stop(&s->lanes[i]);
+    daemon_pool_stop(&s->maintainers);
+    daemon_pool_stop(&s->poller);
     pthread_mutex_lock(&s->lock);
     s->tasks_ended = true;
     shell_wake_loop(s);
     pthread_mutex_unlock(&s->lock);
-    if (s->thread_count > 0)
-        pthread_join(s->threads[0].id, NULL);
+    daemon_pool_stop(&s->loop);
 
     streams_client_free(s->streams);
     admit_free(s->admit);

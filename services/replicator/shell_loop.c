@@ -32,13 +32,13 @@ static uint64_t run_timers(struct shell *s) {
     return min_u64(s->tick_ms, s->ping_ms);
 }
 
-void *shell_run_loop(void *thread) {
+void shell_run_loop(void *thread) {
     struct shell *s = ((struct shell_thread *)thread)->shell;
     uint64_t until_ms = 0;
     for (bool closed = false;;) {
         struct tc_list *link = daemon_queue_pop(&s->events, until_ms);
         if (link == NULL && closed)
-            return NULL;
+            return;
         pthread_mutex_lock(&s->lock);
         if (link) {
             struct shell_event *event = TC_CONTAINER(link, struct shell_event, link);

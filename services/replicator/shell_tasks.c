@@ -147,7 +147,7 @@ static tc_err poll_cluster(struct global_task *t, uint64_t *identify_ms) {
     return global_poll(t);
 }
 
-void *shell_run_poller(void *thread) {
+void shell_run_poller(void *thread) {
     struct shell *s = ((struct shell_thread *)thread)->shell;
     uint64_t pause_ms = 0, first_try_ms = 0, identify_ms = 0;
     bool ok = false, logged = false;
@@ -172,12 +172,11 @@ void *shell_run_poller(void *thread) {
     s->catalog.closed = true;
     tc_arena_deinit(&t.arena);
     pthread_mutex_unlock(&s->lock);
-    return NULL;
 }
 
 /* ---- the maintainers */
 
-void *shell_run_maintainer(void *thread) {
+void shell_run_maintainer(void *thread) {
     struct shell *s = ((struct shell_thread *)thread)->shell;
     pthread_mutex_lock(&s->lock);
     while (!s->stopping) {
@@ -193,5 +192,4 @@ void *shell_run_maintainer(void *thread) {
         (void)daemon_cond_wait(&s->maintenance_due, &s->lock, next_ms);
     }
     pthread_mutex_unlock(&s->lock);
-    return NULL;
 }

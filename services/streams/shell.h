@@ -9,7 +9,7 @@
 
 #include "cluster/catalog/shared.h"
 #include "daemon/archive/archive.h"
-#include "daemon/queue.h"
+#include "daemon/pool.h"
 #include "daemon/rpc/daemon_rpc.h"
 #include "daemon/rpc/stop_token.h"
 #include "engine/archive/identity.h"
@@ -26,7 +26,6 @@ enum {
 
 struct shell_thread {
     struct shell *shell;
-    pthread_t id;
     struct stop_token *stop_token;
     struct objstore *archive; /* for segments; opened on first use */
 };
@@ -64,7 +63,8 @@ struct shell {
         size_t number;
     } methods[SHELL_METHODS];
 
-    struct daemon_queue calls; /* has its own lock, so that RPC threads never wait long */
+    /* These have their own locks, so that RPC threads never wait long. */
+    struct daemon_pool workers, checkers, discovery;
 
     pthread_mutex_t lock;
     pthread_cond_t check_due;
@@ -95,7 +95,7 @@ void shell_pause(void *thread, uint64_t ms);
 /* ---- shell_calls.c; called without the lock */
 
 void shell_methods(struct shell *s, struct rpc_method ret_methods[SHELL_METHODS]);
-void *shell_run_worker(void *thread);
+void shell_serve_queued(void *thread, struct tc_list *link);
 
 /* ---- shell_cluster.c and shell_archive.c, mostly the functions of stream_env */
 

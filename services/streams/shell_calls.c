@@ -107,26 +107,18 @@ static tc_err serve_call(struct shell_thread *thread, const struct queued_call *
     return err;
 }
 
-/* Return NULL once the queue is closed and empty. */
-static struct queued_call *next_call(struct shell *s) {
-    struct tc_list *link = daemon_queue_pop(&s->calls, UINT64_MAX);
-    return link ? TC_CONTAINER(link, struct queued_call, link) : NULL;
-}
-
-void *shell_run_worker(void *user) {
-    struct shell_thread *thread = user;
-    struct shell *s = thread->shell;
-    for (struct queued_call *c; (c = next_call(s)) != NULL; free(c)) {
-        struct tc_buf out = {0};
-        pthread_mutex_lock(&s->lock);
-        const bool wanted = !s->stopping && shell_now_ms() < c->deadline_ms;
-        tc_err err = wanted ? serve_call(thread, c, &out) : TC_EUNAVAILABLE;
-        pthread_mutex_unlock(&s->lock);
-        daemon_metric_add(s->metrics.failures_total, err != TC_OK);
-        rpc_call_reply(c->call, err, tc_buf_slice(&out));
-        tc_buf_deinit(&out);
-    }
-    return NULL;
+void shell_serve_queued(void *thread, struct tc_list *link) {
+    struct shell *s = ((struct shell_thread *)thread)->shell;
+    struct queued_call *c = TC_CONTAINER(link, struct queued_call, link);
+    struct tc_buf out = {0};
+    pthread_mutex_lock(&s->lock);
+    const bool wanted = !s->stopping && shell_now_ms() < c->deadline_ms;
+    tc_err err = wanted ? serve_call(thread, c, &out) : TC_EUNAVAILABLE;
+    pthread_mutex_unlock(&s->lock);
+    daemon_metric_add(s->metrics.failures_total, err != TC_OK);
+    rpc_call_reply(c->call, err, tc_buf_slice(&out));
+    tc_buf_deinit(&out);
+    free(c);
 }
 
 static void queue_call(void *user, struct rpc_call *call, struct tc_slice payload) {
@@ -141,7 +133,7 @@ static void queue_call(void *user, struct rpc_call *call, struct tc_slice payloa
                               .method = method->number,
                               .received_ns = daemon_now_ns(),
                               .deadline_ms = left_ms ? shell_now_ms() + left_ms : UINT64_MAX};
-    if (daemon_queue_push(&s->calls, &c->link))
+    if (daemon_pool_submit(&s->workers, &c->link))
         return;
     free(c);
     rpc_call_reply(call, TC_EUNAVAILABLE, TC_SLICE_LIT("tercet-streams is shutting down"));

@@ -92,7 +92,7 @@ void shell_task_end(struct stream_task *t, tc_err err) {
 
 /* ---- background threads */
 
-static void *run_checker(void *user) {
+static void run_checker(void *user) {
     struct shell_thread *thread = user;
     struct shell *s = thread->shell;
     pthread_mutex_lock(&s->lock);
@@ -105,7 +105,6 @@ static void *run_checker(void *user) {
             (void)daemon_cond_wait(&s->check_due, &s->lock, next_ms);
     }
     pthread_mutex_unlock(&s->lock);
-    return NULL;
 }
 
 /* The archive of a new cluster is still empty, which matters only once there are streams. */
@@ -119,7 +118,7 @@ static tc_err discover(struct shell *s, struct stream_task *t) {
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-static void *run_discovery(void *user) {
+static void run_discovery(void *user) {
     struct shell_thread *thread = user;
     struct shell *s = thread->shell;
     uint64_t pause_ms, first_try_ms = 0;
@@ -137,7 +136,6 @@ static void *run_discovery(void *user) {
         shell_task_end(&t, TC_OK);
         pthread_mutex_unlock(&s->lock);
     } while (stop_token_sleep(thread->stop_token, pause_ms));
-    return NULL;
 }
 
 /* ---- life cycle */
@@ -145,7 +143,9 @@ static void *run_discovery(void *user) {
 void shell_init(struct shell *s, struct daemon *d, struct daemon_archive *archive) {
     s->daemon = d;
     daemon_cond_init(&s->check_due);
-    daemon_queue_init(&s->calls);
+    daemon_pool_init(&s->workers, "worker", shell_serve_queued);
+    daemon_pool_init_loop(&s->checkers, "checker", run_checker);
+    daemon_pool_init_loop(&s->discovery, "discovery", run_discovery);
     pthread_mutex_init(&s->lock, NULL);
     pthread_mutex_init(&s->archive.lock, NULL);
     s->archive.access = archive;
@@ -158,17 +158,14 @@ void shell_init(struct shell *s, struct daemon *d, struct daemon_archive *archiv
     shell_watch_metrics(s);
 }
 
-static tc_err start_threads(struct shell *s, size_t count, void *(*run)(void *), const char *name) {
+static tc_err start_threads(struct shell *s, struct daemon_pool *pool, size_t count) {
     for (size_t i = 0; i < count; i++) {
-        struct shell_thread *thread = &s->threads[s->thread_count];
+        struct shell_thread *thread = &s->threads[s->thread_count++];
         *thread = (struct shell_thread){.shell = s, .stop_token = stop_token_new()};
-        if (pthread_create(&thread->id, NULL, run, thread) != 0) {
-            stop_token_unref(thread->stop_token);
+        if (daemon_pool_add_thread(pool, thread) != TC_OK) {
             DAEMON_ERROR(s->daemon->log, "cannot start a thread: help=\"lower --workers\"");
             return TC_ENOMEM;
         }
-        pthread_setname_np(thread->id, name);
-        s->thread_count++;
     }
     return TC_OK;
 }
@@ -185,13 +182,13 @@ tc_err shell_start(struct shell *s, struct rpc *rpc) {
     shell_open_catalog(s);
     s->threads = calloc(s->options.workers + CHECKERS + 1, sizeof *s->threads);
     TC_ASSERT(s->threads != NULL);
-    TC_TRY(start_threads(s, s->options.workers, shell_run_worker, "worker"));
-    TC_TRY(start_threads(s, CHECKERS, run_checker, "checker"));
-    return start_threads(s, 1, run_discovery, "discovery");
+    TC_TRY(start_threads(s, &s->workers, s->options.workers));
+    TC_TRY(start_threads(s, &s->checkers, CHECKERS));
+    return start_threads(s, &s->discovery, 1);
 }
 
 void shell_stop(struct shell *s) {
-    daemon_queue_close(&s->calls);
+    daemon_pool_halt(&s->workers);
     pthread_mutex_lock(&s->lock);
     s->stopping = true;
     s->cluster.catalog.closed = true;
@@ -199,8 +196,10 @@ void shell_stop(struct shell *s) {
     pthread_mutex_unlock(&s->lock);
     for (size_t i = 0; i < s->thread_count; i++)
         stop_token_stop(s->threads[i].stop_token);
+    daemon_pool_stop(&s->workers);
+    daemon_pool_stop(&s->checkers);
+    daemon_pool_stop(&s->discovery);
     for (size_t i = 0; i < s->thread_count; i++) {
-        pthread_join(s->threads[i].id, NULL);
         stop_token_unref(s->threads[i].stop_token);
         objstore_free(s->threads[i].archive);
     }

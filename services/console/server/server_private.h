@@ -5,7 +5,7 @@
 #include "cluster/catalog/catalog.h"
 #include "console/cache/cache.h"
 #include "console/guard/session.h"
-#include "daemon/queue.h"
+#include "daemon/pool.h"
 #include "http/apiclient/connection.h"
 #include "http/server/http_peer.h"
 #include "server.h"
@@ -25,10 +25,9 @@ enum pool_kind {
     POOL_COUNT,
 };
 
-/* A thread and the clients that only it uses. */
+/* The clients that only one thread uses. */
 struct worker {
     struct pool *pool;
-    pthread_t thread;
     struct sigv4 *signer;
     struct client_connection connection;
     struct catalog catalog;
@@ -36,7 +35,7 @@ struct worker {
 };
 
 struct pool {
-    struct daemon_queue queue;
+    struct daemon_pool threads;
     _Atomic size_t queued_count;
     size_t thread_count;
     struct worker workers[POOL_THREAD_COUNT];

@@ -1,0 +1,1 @@
+tc_test(daemon_pool LINK daemon LABELS daemon)
