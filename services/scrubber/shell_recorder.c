@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
+#include "daemon/periodic.h"
 #include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
@@ -47,7 +48,7 @@ struct recorder {
     uint64_t warned_ns;
     bool owns_archive;   /* atomic */
     bool writes_archive; /* atomic */
-    pthread_t thread;
+    struct daemon_periodic *task;
 };
 
 /* ---- querying the nodes */
@@ -239,17 +240,15 @@ static void run_round(struct recorder *m) {
     scrub_nodes_deinit(&nodes);
 }
 
-static void *run_recorder_thread(void *user) {
+static uint64_t record_periodically(void *user) {
     struct recorder *m = user;
-    while (stop_token_sleep_period(m->stop_token, m->config.options->restore_point_interval_ms)) {
-        const bool was_idle = m->is_idle;
-        find_nodes(m);
+    const bool was_idle = m->is_idle;
+    find_nodes(m);
+    run_round(m);
+    if (was_idle && !m->is_idle) /* the other nodes must stop deferring their entries */
         run_round(m);
-        if (was_idle && !m->is_idle) /* the other nodes must stop deferring their entries */
-            run_round(m);
-        publish_restore_point(m);
-    }
-    return NULL;
+    publish_restore_point(m);
+    return m->config.options->restore_point_interval_ms;
 }
 
 bool recorder_owns_archive(const struct recorder *m) {
@@ -294,9 +293,15 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
     m->stop_token = stop_token_new();
     catalog_stores_init(&m->stores, config->rpc, config->options->storage.items,
                         config->options->storage.count);
+    const struct daemon_periodic_config task = {.run = record_periodically,
+                                                .user = m,
+                                                .first_pause_ms =
+                                                    config->options->restore_point_interval_ms,
+                                                .is_aligned = true,
+                                                .stop_token = m->stop_token};
     tc_err err = open_archive(m);
-    if (err == TC_OK && pthread_create(&m->thread, NULL, run_recorder_thread, m) != 0)
-        err = TC_EUNAVAILABLE;
+    if (err == TC_OK)
+        err = daemon_periodic_start(&task, &m->task);
     if (err != TC_OK) {
         release_resources(m);
         free(m);
@@ -314,7 +319,6 @@ void recorder_halt(struct recorder *m) {
 void recorder_stop(struct recorder *m) {
     if (m == NULL)
         return;
-    recorder_halt(m);
-    pthread_join(m->thread, NULL);
+    daemon_periodic_stop(m->task);
     release_resources(m);
 }

@@ -5,6 +5,7 @@
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
 #include "core/membership/membership.h"
+#include "daemon/periodic.h"
 #include "daemon/rpc/stop_token.h"
 #include "env/posix/posix.h"
 
@@ -22,7 +23,7 @@ struct share {
     struct catalog_stores stores;
     struct catalog catalog;
     bool connected;
-    pthread_t thread;
+    struct daemon_periodic *task;
     pthread_mutex_t lock;
     struct membership view; /* only this module's thread changes it, under the lock */
     struct tc_slice name;
@@ -146,12 +147,10 @@ static void poll_once(struct share *s) {
     tc_arena_deinit(&arena);
 }
 
-static void *run_share_thread(void *user) {
+static uint64_t poll_periodically(void *user) {
     struct share *s = user;
-    do
-        poll_once(s);
-    while (stop_token_sleep(s->stop_token, s->config.options->takeover_ms / TAKEOVER_POLLS));
-    return NULL;
+    poll_once(s);
+    return s->config.options->takeover_ms / TAKEOVER_POLLS;
 }
 
 static void share_free(struct share *s) {
@@ -176,9 +175,12 @@ tc_err share_start(const struct run_config *config, const struct recorder *recor
     pthread_mutex_init(&s->lock, NULL);
     catalog_stores_init(&s->stores, config->rpc, config->options->storage.items,
                         config->options->storage.count);
-    if (pthread_create(&s->thread, NULL, run_share_thread, s) != 0) {
+    const struct daemon_periodic_config task = {
+        .run = poll_periodically, .user = s, .stop_token = s->stop_token};
+    tc_err err = daemon_periodic_start(&task, &s->task);
+    if (err != TC_OK) {
         share_free(s);
-        return TC_EUNAVAILABLE;
+        return err;
     }
     *ret_share = s;
     return TC_OK;
@@ -192,7 +194,6 @@ void share_halt(struct share *s) {
 void share_stop(struct share *s) {
     if (s == NULL)
         return;
-    share_halt(s);
-    pthread_join(s->thread, NULL);
+    daemon_periodic_stop(s->task);
     share_free(s);
 }

@@ -2,6 +2,8 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/minmax.h"
+#include "daemon/periodic.h"
 #include "daemon/worker.h"
 #include "engine/archive/tails.h"
 #include "proto/bytes.h"
@@ -12,7 +14,7 @@
 
 struct verifier {
     struct work work; /* must be first: the env callbacks cast its address to the verifier */
-    pthread_t thread;
+    struct daemon_periodic *task; /* NULL without an archive */
     char dir[TC_FS_PATH_MAX];
     uint64_t unpaid_bytes; /* bytes read that pacing has not yet slept for */
 };
@@ -75,19 +77,18 @@ static bool pace_reads(void *user, uint64_t bytes) {
     return stop_token_sleep(v->work.stop_token, wait_ms);
 }
 
-static void *verify_periodically(void *user) {
+static uint64_t round_interval_ms(const struct scrubber_options *o) {
+    return min_u64(o->quick_interval_ms, o->verify_interval_ms);
+}
+
+static uint64_t verify_periodically(void *user) {
     struct verifier *v = user;
-    const struct scrubber_options *o = v->work.config.options;
-    uint64_t every_ms =
-        o->quick_interval_ms < o->verify_interval_ms ? o->quick_interval_ms : o->verify_interval_ms;
-    while (v->work.store && stop_token_sleep(v->work.stop_token, every_ms)) {
-        tc_err err = run_round(&v->work, NULL);
-        if (err != TC_OK)
-            DAEMON_WARN(v->work.config.log, "failed to read the list of backups to test: err=%s",
-                        tc_err_name(err));
-        archive_tails_clear(v->work.env.tails);
-    }
-    return NULL;
+    tc_err err = run_round(&v->work, NULL);
+    if (err != TC_OK)
+        DAEMON_WARN(v->work.config.log, "failed to read the list of backups to test: err=%s",
+                    tc_err_name(err));
+    archive_tails_clear(v->work.env.tails);
+    return round_interval_ms(v->work.config.options);
 }
 
 /* Scratch files are named after groups, so this thread needs a directory of its own. */
@@ -111,8 +112,13 @@ tc_err verifier_start(const struct run_config *config, struct verifier **ret_ver
     }
     v->work.env.on_read = pace_reads;
     err = make_directory(v, config->dir);
-    if (err == TC_OK && pthread_create(&v->thread, NULL, verify_periodically, v) != 0)
-        err = TC_EUNAVAILABLE;
+    const struct daemon_periodic_config task = {.run = verify_periodically,
+                                                .user = v,
+                                                .first_pause_ms =
+                                                    round_interval_ms(config->options),
+                                                .stop_token = v->work.stop_token};
+    if (err == TC_OK && v->work.store)
+        err = daemon_periodic_start(&task, &v->task);
     if (err != TC_OK) {
         work_deinit(&v->work);
         free(v);
@@ -130,8 +136,7 @@ void verifier_halt(struct verifier *v) {
 void verifier_stop(struct verifier *v) {
     if (v == NULL)
         return;
-    verifier_halt(v);
-    pthread_join(v->thread, NULL);
+    daemon_periodic_stop(v->task);
     work_deinit(&v->work);
     free(v);
 }

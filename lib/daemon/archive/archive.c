@@ -1,6 +1,7 @@
 #include "daemon/archive/archive.h"
 
 #include "base/assert.h"
+#include "daemon/periodic.h"
 #include "daemon/worker.h"
 #include "objstore/encrypted/manage.h"
 #include "objstore/url.h"
@@ -19,8 +20,7 @@ struct daemon_archive_watcher {
     struct daemon_archive *archive;
     struct objstore *store; /* NULL while a directory cannot be opened */
     struct daemon_log *log;
-    struct daemon_worker *worker;
-    uint64_t check_ns;  /* when the next check is due */
+    struct daemon_periodic *task;
     uint64_t repair_ns; /* when the next repair is due; UINT64_MAX: never */
     bool lacks_key;     /* as last logged */
 };
@@ -35,8 +35,7 @@ void daemon_archive_init(struct daemon_archive *a, const char *url,
 
 void daemon_archive_deinit(struct daemon_archive *a) {
     if (a->watcher) {
-        if (a->watcher->worker)
-            daemon_worker_stop(a->watcher->worker);
+        daemon_periodic_stop(a->watcher->task);
         objstore_free(a->watcher->store);
         free(a->watcher);
     }
@@ -98,17 +97,14 @@ static bool is_repair_due(const struct daemon_archive_watcher *w, uint64_t now_n
            (w->repair_ns != UINT64_MAX && objstore_keys_needs_repair(w->archive->keys));
 }
 
-static uint64_t watch_ring(void *user, void **entries, size_t count, uint64_t now_ns) {
+static uint64_t watch_ring(void *user) {
     struct daemon_archive_watcher *w = user;
-    (void)entries, (void)count;
-    if (now_ns < w->check_ns)
-        return w->check_ns;
+    const uint64_t now_ns = daemon_now_ns();
     if (check_ring(w) == TC_OK && is_repair_due(w, now_ns)) {
         repair_ring(w);
         w->repair_ns = now_ns + REPAIR_INTERVAL_S * S_NS;
     }
-    w->check_ns = daemon_now_ns() + CHECK_INTERVAL_S * S_NS;
-    return w->check_ns;
+    return CHECK_INTERVAL_S * UINT64_C(1000);
 }
 
 tc_err daemon_archive_watch(struct daemon_archive *a, struct daemon_log *log,
@@ -123,7 +119,7 @@ tc_err daemon_archive_watch(struct daemon_archive *a, struct daemon_log *log,
     const tc_err err = daemon_archive_open(a, &w->store);
     if (err != TC_OK && err != TC_EIO)
         return err;
-    const struct daemon_worker_config worker = {
-        .name = "archive-keys", .count_max = 1, .run = watch_ring, .user = w};
-    return daemon_worker_start(&worker, &w->worker);
+    const struct daemon_periodic_config task = {
+        .name = "archive-keys", .run = watch_ring, .user = w};
+    return daemon_periodic_start(&task, &w->task);
 }

@@ -38,7 +38,7 @@ enum daemon_archive_duty {
 
 /* Start a thread that loads the key ring and follows its changes, so that the daemon has the keys
  * before it needs them. Does nothing if the URL is empty.
- *   Errors   those of daemon_archive_open and daemon_worker_start */
+ *   Errors   those of daemon_archive_open and daemon_periodic_start */
 TC_MUST_USE tc_err daemon_archive_watch(struct daemon_archive *a, struct daemon_log *log,
                                         enum daemon_archive_duty duty);
 /* Return false, and append the reason, if the archive's key ring cannot be used. */

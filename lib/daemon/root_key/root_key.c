@@ -3,11 +3,10 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "daemon/key_providers/rootkey.h"
-#include "daemon/worker.h"
+#include "daemon/periodic.h"
 #include "objstore/credentials.h"
 
 enum {
-    NS_PER_MS = 1000000,
     RETRY_MS = 10000, /* after a failed probe */
 };
 
@@ -52,18 +51,13 @@ static bool probe_and_report(struct daemon_root_key *k, size_t index) {
     return usable;
 }
 
-static uint64_t run_probes(void *user, void **entries, size_t count, uint64_t now_ns) {
+static uint64_t run_probes(void *user) {
     struct daemon_root_key *k = user;
     uint64_t wait_ms = k->options.root_key_probe_ms;
-    (void)entries;
-    (void)count;
-    if (now_ns < k->probe_at_ns)
-        return k->probe_at_ns;
     for (size_t i = 0; i < k->root->count; i++)
         if (!probe_and_report(k, i))
             wait_ms = min_u64(wait_ms, RETRY_MS);
-    k->probe_at_ns = daemon_now_ns() + wait_ms * NS_PER_MS;
-    return k->probe_at_ns;
+    return wait_ms;
 }
 
 static tc_err open_root(struct daemon_extension *e, struct daemon *d, struct tc_buf *ret_problem) {
@@ -97,9 +91,8 @@ static tc_err start_probes(struct daemon_extension *e) {
         if (k->root->count == 1)
             return TC_OK;
     }
-    struct daemon_worker_config config = {
-        .name = "root-key", .count_max = 1, .run = run_probes, .user = k};
-    tc_err err = daemon_worker_start(&config, &k->prober);
+    const struct daemon_periodic_config task = {.name = "root-key", .run = run_probes, .user = k};
+    tc_err err = daemon_periodic_start(&task, &k->prober);
     if (err != TC_OK)
         DAEMON_ERROR(k->daemon->log, "cannot start the root key probe: err=%s", tc_err_name(err));
     return err;
@@ -108,8 +101,7 @@ static tc_err start_probes(struct daemon_extension *e) {
 static void close_root(struct daemon_extension *e) {
     struct daemon_root_key *k = root_key_of(e);
     objstore_credentials_set_reporter(NULL, NULL);
-    if (k->prober)
-        daemon_worker_stop(k->prober);
+    daemon_periodic_stop(k->prober);
     for (size_t i = 0; i < CRYPTO_ROOT_KEYS_MAX; i++)
         tc_buf_deinit(&k->samples[i]);
     crypto_root_free(k->root);

@@ -33,8 +33,7 @@ struct daemon_root_key {
     struct daemon_root_key_metrics metrics;
     struct daemon_extension extension;
     struct daemon *daemon;
-    struct daemon_worker *prober;
-    uint64_t probe_at_ns;                        /* used only by the prober */
+    struct daemon_periodic *prober;
     struct tc_buf samples[CRYPTO_ROOT_KEYS_MAX]; /* for rootkey_probe */
 };
 

@@ -4,28 +4,25 @@
 #include "server_private.h"
 
 #include "cluster/status/roster.h"
-#include "daemon/worker.h"
+#include "daemon/periodic.h"
 
-#define PERIOD_NS (30000 * MS_NS)
+enum {
+    PERIOD_MS = 30000,
+};
 
-static uint64_t connect_if_due(void *user, void **entries, size_t count, uint64_t now_ns) {
+static uint64_t ping_daemons(void *user) {
     struct server *s = user;
-    (void)entries;
-    (void)count;
-    if (now_ns < s->connect_ns)
-        return s->connect_ns;
     struct tc_arena arena = {0};
     roster_ping(s->roster, roster_list(s->roster, /* role= */ NULL, &arena));
     tc_arena_deinit(&arena);
-    s->connect_ns = daemon_now_ns() + PERIOD_NS;
-    return s->connect_ns;
+    return PERIOD_MS;
 }
 
 void connector_start(struct server *s) {
-    const struct daemon_worker_config config = {
-        .name = "connector", .count_max = 1, .run = connect_if_due, .user = s};
-    s->connect_ns = daemon_now_ns() + PERIOD_NS; /* the other daemons may be starting too */
-    tc_err err = daemon_worker_start(&config, &s->connector);
+    /* It begins with a pause, because the other daemons may be starting too. */
+    const struct daemon_periodic_config task = {
+        .name = "connector", .run = ping_daemons, .user = s, .first_pause_ms = PERIOD_MS};
+    tc_err err = daemon_periodic_start(&task, &s->connector);
     if (err != TC_OK)
         DAEMON_WARN(s->config.daemon->log,
                     "cannot start a thread, so the first page will load more slowly: err=%s",
@@ -33,5 +30,5 @@ void connector_start(struct server *s) {
 }
 
 void connector_stop(struct server *s) {
-    daemon_worker_stop(s->connector);
+    daemon_periodic_stop(s->connector);
 }

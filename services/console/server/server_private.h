@@ -45,8 +45,7 @@ struct server {
     struct server_config config;
     struct tc_buf hosts; /* see origin_host_allowed */
     struct roster *roster;
-    struct daemon_worker *connector; /* keeps the roster's connections open; may be NULL */
-    uint64_t connect_ns;             /* when it runs next */
+    struct daemon_periodic *connector; /* keeps the roster's connections open; may be NULL */
     struct cache *cache;
     _Atomic size_t router_index; /* the router to try first */
     _Atomic bool is_stopping;

@@ -1,7 +1,9 @@
 #include "telemetry/availability/reporter/reporter.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "daemon/discovery.h"
+#include "daemon/periodic.h"
 #include "daemon/rpc/stop_token.h"
 #include "daemon/worker.h"
 #include "engine/system/system.h"
@@ -34,15 +36,15 @@ struct hour {
 struct availability_reporter {
     struct availability_reporter_config config;
     struct stop_token *stop_token;
-    pthread_t thread;
+    struct daemon_periodic *task;
     pthread_mutex_t lock; /* protects hours, next_id and newest */
     struct hour hours[HOURS];
     uint64_t next_id;
     uint32_t newest; /* the hour of the latest request */
     uint32_t sequence;
-    uint32_t intervals; /* in which all due reports were sent */
-    size_t scrubber;    /* index of the scrubber to try first */
-    uint64_t warn_ns;
+    uint32_t intervals;                  /* in which all due reports were sent */
+    size_t scrubber;                     /* index of the scrubber to try first */
+    uint64_t send_ns, sweep_ns, warn_ns; /* when each is due next */
 };
 
 void availability_reporter_count(struct availability_reporter *r, struct tc_slice table,
@@ -143,25 +145,18 @@ static tc_err send_all(struct availability_reporter *r, bool is_last) {
     return err;
 }
 
-static void *run_reporter(void *user) {
+static uint64_t run_reporter(void *user) {
     struct availability_reporter *r = user;
-    uint64_t interval_ms = r->config.interval_ms, send_ns = daemon_now_ns() + interval_ms * MS_NS;
-    uint64_t sweep_ns = 0;
-    r->warn_ns = send_ns + WARN_AFTER_MS * MS_NS;
-    while (stop_token_sleep(r->stop_token, interval_ms < TICK_MS ? interval_ms : TICK_MS)) {
-        uint64_t now_ns = daemon_now_ns();
-        if (r->config.failing_ppm && now_ns >= sweep_ns) {
-            daemon_metric_sweep(r->config.failing_ppm);
-            sweep_ns = now_ns + TICK_MS * MS_NS;
-        }
-        if (now_ns >= send_ns && send_all(r, /* is_last= */ false) == TC_OK) {
-            send_ns = now_ns + interval_ms * MS_NS;
-            r->intervals++;
-        }
+    uint64_t now_ns = daemon_now_ns();
+    if (r->config.failing_ppm && now_ns >= r->sweep_ns) {
+        daemon_metric_sweep(r->config.failing_ppm);
+        r->sweep_ns = now_ns + TICK_MS * MS_NS;
     }
-    r->intervals = 0;
-    TC_IGNORE(send_all(r, /* is_last= */ true)); /* it has logged a failure */
-    return NULL;
+    if (now_ns >= r->send_ns && send_all(r, /* is_last= */ false) == TC_OK) {
+        r->send_ns = now_ns + r->config.interval_ms * MS_NS;
+        r->intervals++;
+    }
+    return min_u64(r->config.interval_ms, TICK_MS);
 }
 
 static void reporter_free(struct availability_reporter *r) {
@@ -184,9 +179,17 @@ tc_err availability_reporter_start(const struct availability_reporter_config *co
     r->config = *config;
     r->stop_token = stop_token_new();
     pthread_mutex_init(&r->lock, NULL);
-    if (pthread_create(&r->thread, NULL, run_reporter, r) != 0) {
+    r->send_ns = daemon_now_ns() + config->interval_ms * MS_NS;
+    r->warn_ns = r->send_ns + WARN_AFTER_MS * MS_NS;
+    const struct daemon_periodic_config task = {.run = run_reporter,
+                                                .user = r,
+                                                .first_pause_ms =
+                                                    min_u64(config->interval_ms, TICK_MS),
+                                                .stop_token = r->stop_token};
+    tc_err err = daemon_periodic_start(&task, &r->task);
+    if (err != TC_OK) {
         reporter_free(r);
-        return TC_EUNAVAILABLE;
+        return err;
     }
     *ret_reporter = r;
     return TC_OK;
@@ -195,7 +198,8 @@ tc_err availability_reporter_start(const struct availability_reporter_config *co
 void availability_reporter_stop(struct availability_reporter *r) {
     if (r == NULL)
         return;
-    stop_token_stop(r->stop_token);
-    pthread_join(r->thread, NULL);
+    daemon_periodic_stop(r->task);
+    r->intervals = 0;
+    TC_IGNORE(send_all(r, /* is_last= */ true)); /* it has logged a failure */
     reporter_free(r);
 }

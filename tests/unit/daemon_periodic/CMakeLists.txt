@@ -1,0 +1,1 @@
+tc_test(daemon_periodic LINK daemon LABELS daemon)
