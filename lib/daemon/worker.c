@@ -237,6 +237,7 @@ tc_err daemon_worker_start(const struct daemon_worker_config *config,
     signal_helper(w, NULL, /* stopped= */ true);
     if (config->aside)
         pthread_join(w->threads[1], NULL);
+    *ret_worker = NULL;
     destroy_worker(w);
     return TC_ENOMEM;
 }
