@@ -67,11 +67,11 @@ struct api_shape {
 /* What a request does. Several operations can share a value, as TransactGetItems and
  * TransactWriteItems do, and a PartiQL statement takes the value of the operation it runs as. */
 enum api_op {
+    API_OP_UNBUILT, /* recognized but not implemented; see api_unbuilt.h */
 #define OP(name, id, ...) id,
 #define OP_LIKE(...)
 #include "schema/operations.inc"
     API_OP_CONSOLE, /* TercetConsole.*: only authorized and audited, for tercet-console */
-    API_OP_UNBUILT, /* recognized but not implemented; see api_unbuilt.h */
 };
 
 /* Identifies the operation that the client named. It indexes arrays that hold other columns. */
