@@ -97,7 +97,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
 # For flips/inject.c.
 list(APPEND suite_wraps tc_checksum_list_add tc_checksum_set_reporter proto_checksum_append
     protobuf_c_message_unpack store__decide store__group_propose entry_write_encode stream__batch_add
-    json_item_write exec__checksum_output)
+    json_add_item exec__checksum_output)
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # Libraries with mutants (base/mutant.h, mutants.txt), for tercet-sim-suite_mutant.

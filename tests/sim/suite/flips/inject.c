@@ -148,9 +148,9 @@ WRAP(tc_err, stream__batch_add, struct stream_batch *b, const struct stream_shar
     return __real_stream__batch_add(b, shard, w, position);
 }
 
-WRAP(void, json_item_write, struct tc_buf *out, struct tc_slice item) {
+WRAP(void, json_add_item, struct tc_buf *out, const char *key, struct tc_slice item) {
     pass_bytes("renders", "item", item);
-    __real_json_item_write(out, item);
+    __real_json_add_item(out, key, item);
 }
 
 WRAP(void, exec__checksum_output, struct exec_op *op) {
