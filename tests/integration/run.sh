@@ -2,15 +2,15 @@
 # Starts local clusters from BUILD_DIR/bin and runs the tests of this directory against them.
 # Usage: tests/integration/run.sh BUILD_DIR [--api | --cluster | PYTEST_OPTIONS...]
 #   --api                the files that ./dev test runs; none of them needs root
-#   --cluster            all other files
+#   --cluster            the other files that CI runs; without an option, those of release_only.txt run too
 #   TERCET_SCALE=N       the number of packages that the survival tests load (default 1500; 0 loads all)
-#   TERCET_TEST_JOBS=N   the number of files that run concurrently, from 1 to 8 (default 2)
+#   TERCET_TEST_JOBS=N   the number of files that run concurrently, from 1 to 8 (default 3)
 #   TERCET_TEST_ZONE_DOWN=1   for the files of --api: kill every daemon of zone c as soon as a cluster has started
 set -euo pipefail
 cd "$(dirname "$0")"
 build=$(realpath "../../${1:?usage: run.sh BUILD_DIR}" 2>/dev/null || realpath "$1")
 shift
-jobs=${TERCET_TEST_JOBS:-2}
+jobs=${TERCET_TEST_JOBS:-3}
 [[ $jobs == [1-8] ]] || { echo "run.sh: TERCET_TEST_JOBS must be a number from 1 to 8" >&2; exit 2; }
 export TERCET_BIN=$build/bin TERCET_JS=$build/js
 # Short intervals, because tests wait for the archive and for ItemCount.
@@ -18,12 +18,12 @@ export TERCET_SEGMENT_AGE_MS=3000 TERCET_BUNDLE_WAIT_MS=100 TERCET_COUNT_INTERVA
 # The file lists every needed package. amazon-ion would also pull in NumPy, for a part that is not used.
 PIP_NO_DEPS=1 ./venv.sh "$build/venv" requirements.txt
 
-# The slowest files come first in both lists, so that none of them is left running alone at the end.
+# The slowest files come first in each list, so that none of them is left running alone at the end.
 api=(test_{indexes,released,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
-slow=(test_{disaster,deploy,region_runbooks,backup_retention,status_faults,rollback,survival,archive_size,heal,recover,split,archive_owner}.py
-  test_{recover_unfinished,upgrade,backup_api,archivers,hot,scrub,archive,memds,status,operator}.py)
+slow=(test_{heal,archive_copy,backup_api,replicator,recover_transactions,operator,triggers,authorization,every_operation}.py)
+mapfile -t release_only < <(grep -v '^#' release_only.txt)
 own_steps=(test_{kubernetes_tokens,real_key_services}.py) # ./dev test tokens keys
-mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}" "${own_steps[@]}")")
+mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}" "${release_only[@]}" "${own_steps[@]}")")
 
 if [[ $* != --api ]] && ! cmp -s js/package-lock.json "$TERCET_JS/installed.json"; then
   mkdir -p "$TERCET_JS"
@@ -46,7 +46,7 @@ run_pytest() {
 case $* in
   --api) files=("${api[@]}") ;;
   --cluster) files=("${slow[@]}" "${others[@]}") ;;
-  '') files=("${slow[@]}" "${api[@]}" "${others[@]}") ;;
+  '') files=("${release_only[@]}" "${slow[@]}" "${api[@]}" "${others[@]}") ;;
   *) run_pytest "$@"; exit ;;
 esac
 

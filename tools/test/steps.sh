@@ -3,7 +3,7 @@
 
 standard_steps=(format lint release unit api)
 # The step after cluster must wait for the background work, which would starve next to console, chaos or upgrade.
-long_steps=(chart console cluster mutants sim models asan tsan fuzz tidy policies package chaos upgrade)
+long_steps=(chart console package cluster tidy asan tsan chaos upgrade)
 
 list_steps() {
   cat <<'TEXT'
@@ -16,20 +16,24 @@ Standard steps (./dev test)
 
 Long steps (./dev test --rest; ./dev test --full runs both groups)
   chart        what the Helm chart renders and rejects; needs micromamba
-  console      the web console in headless Chromium, with accessibility checks
-  cluster      failures and operations on real clusters; some tests need root
-  mutants      the mutants that are caught within a few seeds
-  sim          several hundred simulator seeds
-  models       the Spin models, and the tests of the history checkers
-  asan         unit tests, fuzz corpora and short simulations under ASan and UBSan
-  tsan         the threaded tests under ThreadSanitizer
-  fuzz         each fuzz target for a few seconds under libFuzzer
+  console      the web console's sign-in, navigation and item editor in headless Chromium
+  package      the Debian package is installed and serves requests; needs root
+  cluster      failures and operations on real clusters, except the slow tests; some need root
   tidy         clang-tidy with the static analyzer
-  policies     the policy evaluator against an independent IAM simulator
+  asan         unit tests and fuzz corpora under ASan and UBSan
+  tsan         the threaded tests under ThreadSanitizer
   chaos        real daemons under injected faults; needs root
   upgrade      a rolling upgrade from the last release and back, under load; needs root
 
-Steps that run only when named
+Steps of the release check (./dev test --release, which also runs new seeds and every chaos scenario)
+  integration  the api and cluster steps with the slow tests; integration_asan runs them under ASan
+  console_all  every page of the web console, with accessibility checks and screenshots
+  mutants      every mutant must be caught
+  sim          several hundred simulator seeds; sim_asan runs short simulations under ASan
+  models       the Spin models, and the tests of the history checkers
+  fuzz         each fuzz target for a few seconds under libFuzzer
+  policies     the policy evaluator against an independent IAM simulator
+  keys         root keys in a real Vault and in moto's KMS; needs micromamba
   outage       the api step with one zone down from the start
   clients      the Go and Java SDKs, PynamoDB, ElectroDB, the AWS CLI, Terraform and a browser
   s3           the archive against a real S3 server; needs Go
@@ -39,6 +43,8 @@ Steps that run only when named
   helm         the Helm chart on a real Kubernetes API server; needs root and micromamba
   tokens       credentials from the tokens of a real Kubernetes API server; needs micromamba
   portability  unit tests on Debian 13 and on arm64; needs root
+
+Other steps
   background   the parts of the long steps that --full and --rest run during cluster; needs the release build
 TEXT
 }
@@ -102,7 +108,7 @@ step_chart() {
 step_console() {
   packages tests/console/packages.txt
   build release
-  tests/console/run.sh build/release
+  tests/console/run.sh build/release test_shell.py test_items.py
 }
 
 step_cluster() {
@@ -126,7 +132,8 @@ step_upgrade() {
   ((code == 0)) && TERCET_CHAOS_SKIP_CODE=0 tests/chaos/run.sh --scenario upgrade --released "$released" --seed 1
 }
 
-work_sim() {
+step_sim() {
+  build release
   tests/sim/run.sh --seeds "${TERCET_SIM_SEEDS:-100}" &&
     tests/sim/run.sh --scenario one-way --seeds 8 && tests/sim/run.sh --scenario rolling --seeds 6 &&
     tests/sim/run.sh --scenario hanging-disk --seeds 4 && tests/sim/run.sh --scenario stores --seeds 10 &&
@@ -135,17 +142,11 @@ work_sim() {
     tests/sim/run.sh --scenario streams --seeds 4 && tests/sim/run.sh --scenario global --seeds 6
 }
 
-work_mutants() { tools/mutants/mutants.py --quick; }
+step_mutants() { build release && tools/mutants/mutants.py; }
 
-work_models() { run_ctest release model; }
+step_models() { build release && run_ctest release model; }
 
 work_tidy() { tools/lint/tidy.py build/release; }
-
-step_mutants() { build release && finish_or_run mutants; }
-
-step_sim() { build release && finish_or_run sim; }
-
-step_models() { build release && finish_or_run models; }
 
 step_tidy() { build release && finish_or_run tidy; }
 
@@ -154,11 +155,13 @@ step_policies() { packages tests/integration/client_packages.txt && build releas
 # The results of these tests do not depend on real time, so they can run at any priority.
 clockless_tests='^(core|engine|fuzz|sim)_'
 
-asan_tests() { ASAN_OPTIONS=detect_leaks=1 run_ctest dev 'unit|fuzz|sim|daemon' "$@"; }
+asan_tests() { ASAN_OPTIONS=detect_leaks=1 run_ctest dev 'unit|fuzz|daemon' -LE sim "$@"; }
 
 work_asan() { build dev && asan_tests -R "$clockless_tests"; }
 
 step_asan() { finish_or_run asan && asan_tests -E "$clockless_tests"; }
+
+step_sim_asan() { build dev && ASAN_OPTIONS=detect_leaks=1 run_ctest dev sim; }
 
 tsan_tests() { TSAN_OPTIONS="suppressions=$root/tools/tsan.supp halt_on_error=1" run_ctest tsan daemon "$@"; }
 
@@ -166,10 +169,7 @@ work_tsan() { build tsan daemon_tests && tsan_tests -R "$clockless_tests"; }
 
 step_tsan() { finish_or_run tsan && tsan_tests -E "$clockless_tests"; }
 
-work_fuzz() { build fuzz fuzz_targets; }
-
-# The fuzzers stop after a fixed time, so they would try fewer inputs in the background.
-step_fuzz() { finish_or_run fuzz && run_ctest fuzz fuzz; }
+step_fuzz() { build fuzz fuzz_targets && run_ctest fuzz fuzz; }
 
 step_clients() { packages tests/clients/packages.txt && build release && tests/clients/run.sh build/release; }
 
@@ -244,7 +244,7 @@ step_portability() { packages tests/portability/packages.txt && tests/portabilit
 # shortest timeouts come last, when the heaviest cluster tests have ended.
 step_background() {
   local step started
-  for step in fuzz tidy models mutants sim asan tsan; do
+  for step in tidy asan tsan; do
     started=$SECONDS
     "work_$step"
     say "$step: background part ok in $((SECONDS - started)) s"
