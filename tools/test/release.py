@@ -15,6 +15,7 @@ import re
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The s3 step installs a server that the integration tests use.
@@ -89,7 +90,7 @@ def run_step(command: str, log: pathlib.Path) -> Result:
     return Result("SKIPPED", seconds, skip[0]) if skip else Result("passed", seconds)
 
 
-def run_steps(steps: dict[str, str], directory: pathlib.Path) -> None:
+def run_steps(steps: dict[str, str], directory: pathlib.Path, is_unchanged: Callable[[], bool]) -> None:
     """Run the steps that have not passed. The log of a failure is kept, because a later pass does not explain it."""
     for number, (name, command) in enumerate(steps.items(), 1):
         earlier, log, failed_log = load_result(directory, name), directory / f"{name}.log", directory / f"{name}.failed.log"
@@ -99,6 +100,8 @@ def run_steps(steps: dict[str, str], directory: pathlib.Path) -> None:
             log.rename(failed_log)
         print(f"[{number}/{len(steps)}] {command} ... ", end="", flush=True)
         result = run_step(command, log)
+        if not is_unchanged():
+            sys.exit("the files have changed, so this step does not count. Run the check in a clone of its own.")
         if result.status == "passed" and failed_log.exists():
             result.detail = f"failed earlier; see {failed_log.name}"
         (directory / f"{name}.json").write_text(json.dumps(dataclasses.asdict(result)))
@@ -130,15 +133,10 @@ def main() -> int:
     try:
         if not options.table:
             print(f"Each step writes its output to {directory}/STEP.log.")
-            run_steps({name: steps[name] for name in options.steps or steps}, directory)
+            run_steps({name: steps[name] for name in options.steps or steps}, directory, lambda: hash_sources() == sources)
     except KeyboardInterrupt:
         print("interrupted; run the command again to resume")
-    has_passed = print_table(steps, directory)
-    if hash_sources() != sources:
-        for result in directory.glob("*.json"):
-            result.unlink()
-        sys.exit("The files changed during the check, so these results do not count. Run it in a clone of its own.")
-    return 0 if has_passed else 1
+    return 0 if print_table(steps, directory) else 1
 
 
 if __name__ == "__main__":

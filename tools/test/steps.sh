@@ -184,7 +184,11 @@ step_kafka() {
   TERCET_KAFKA_JARS=$jars tests/integration/run.sh build/release test_triggers.py -k kafka
 }
 
-step_deploy() { packages tests/deploy/packages.txt && package && tests/deploy/run.sh build/release/tercet_*.deb; }
+step_deploy() {
+  packages tests/deploy/packages.txt
+  package
+  tests/deploy/run.sh build/release/tercet_*.deb
+}
 
 step_compose() { packages tests/compose/packages.txt && build release && tests/compose/run.sh build/release; }
 
@@ -200,13 +204,13 @@ step_integration() {
   TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/release
 }
 
-# Many tests kill and restart daemons, and would not notice one that a sanitizer has stopped.
+# Many tests kill and restart daemons, and would not notice one that a sanitizer has stopped. Some preload a library.
 step_integration_asan() {
   packages tests/integration/packages.txt tests/integration/client_packages.txt
   build dev
   local reports code=0
   reports=$(mktemp -d "$root/build/dev/reports.XXXX")
-  ASAN_OPTIONS=log_path=$reports/asan UBSAN_OPTIONS=log_path=$reports/ubsan TERCET_TEST_JOBS=${TERCET_TEST_JOBS:-1} \
+  ASAN_OPTIONS=verify_asan_link_order=0:log_path=$reports/asan UBSAN_OPTIONS=log_path=$reports/ubsan TERCET_TEST_JOBS=${TERCET_TEST_JOBS:-1} \
     TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/dev || code=$?
   rmdir "$reports" 2>/dev/null || { head -v -n 30 "$reports"/*; return 1; }
   return "$code"

@@ -12,7 +12,7 @@ class ReleaseCheck(unittest.TestCase):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def check(self, **steps):
-        release.run_steps(steps, self.directory)
+        release.run_steps(steps, self.directory, lambda: True)
         return release.print_table(steps, self.directory)
 
     def test_a_skip_is_not_a_pass(self):
@@ -25,6 +25,10 @@ class ReleaseCheck(unittest.TestCase):
         self.assertTrue(self.check(first="true", second="false"))
         self.assertIn("failed earlier", release.load_result(self.directory, "first").detail)
         self.assertEqual((self.directory / "first.failed.log").read_text(), "cause\n")
+
+    def test_a_step_during_which_the_files_changed_does_not_count(self):
+        self.assertRaises(SystemExit, release.run_steps, {"step": "true"}, self.directory, lambda: False)
+        self.assertEqual(release.load_result(self.directory, "step").status, "not run")
 
     def test_every_step_of_dev_test_runs_in_ci_or_in_the_release_check(self):
         script = (release.ROOT / "tools/test/steps.sh").read_text()

@@ -156,7 +156,7 @@ endif()
 # every commit. tests/sim/README.md explains how to write a regression test instead.
 function(suite_test name)
     add_test(NAME ${name} COMMAND tercet-sim-suite ${ARGN})
-    # The timeout only stops a hung test. CI runs these under ASan at the lowest priority.
+    # The timeout only stops a hung test. The release check runs these under ASan.
     set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 900)
 endfunction()
 
