@@ -13,7 +13,7 @@
 
 enum {
     GLOBAL_STAMP_VERSION = 1,
-    GLOBAL_HOLD_MS = 120000, /* until a hold of the floor ends by itself */
+    GLOBAL_HOLD_MS = 120000, /* a hold on the floor expires after this time */
 };
 
 /* Higher times from a peer are invalid, so that adding one never overflows. */
