@@ -20,10 +20,11 @@ static void fail_export(struct export_run *run, const char *what, const char *wh
 static void request_next_page(struct export_segment *s) {
     struct tc_buf *b = &s->call.body;
     tc_buf_clear(b);
-    tc_buf_printf(b,
-                  "{\"TableName\":\"%s\",\"ConsistentRead\":true,\"Segment\":%u,"
-                  "\"TotalSegments\":%u",
-                  s->run->table.name, s->index, s->run->segment_count);
+    json_begin(b);
+    json_add_text(b, "TableName", s->run->table.name);
+    json_add_bool(b, "ConsistentRead", true);
+    json_add_u64(b, "Segment", s->index);
+    json_add_u64(b, "TotalSegments", s->run->segment_count);
     if (s->next.len > 0)
         json_add_raw(b, "ExclusiveStartKey", tc_buf_slice(&s->next));
     json_close(b, "}");

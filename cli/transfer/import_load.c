@@ -5,6 +5,7 @@
 #include "base/backoff.h"
 #include "base/map.h"
 #include "core/item/api_limits.h"
+#include "core/json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +57,10 @@ struct import_load {
 
 static void begin_body(const struct import_load *l, struct tc_buf *b) {
     tc_buf_clear(b);
-    tc_buf_printf(b, "{\"RequestItems\":{\"%s\":[", l->table);
+    json_begin(b);
+    json_add_object(b, "RequestItems");
+    json_add_name(b, tc_slice_str(l->table));
+    json_add_array(b, NULL);
 }
 
 static void send_batch(struct batch *b) {

@@ -1,6 +1,7 @@
 #include "cluster/route/route_private.h"
 
 #include "base/assert.h"
+#include "core/json/json.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -106,6 +107,18 @@ void route_stats(struct route *r, struct route_stats *ret_stats) {
     ret_stats->tables = r->tables.count;
     ret_stats->partitions = r->partition_count;
     pthread_mutex_unlock(&r->lock);
+}
+
+void route_add_status(struct route *r, struct tc_buf *json) {
+    struct route_stats s;
+    route_stats(r, &s);
+    json_add_u64(json, "finds", s.finds);
+    json_add_u64(json, "calls", s.calls);
+    json_add_u64(json, "lookups", s.lookups);
+    json_add_u64(json, "dropped", s.dropped);
+    json_add_u64(json, "retries", s.retries);
+    json_add_u64(json, "moved", s.moved);
+    json_add_u64(json, "confirms", s.confirms);
 }
 
 bool route_partition_end(struct route *r, uint64_t table_id, struct tc_slice key,

@@ -240,5 +240,7 @@ struct route_stats {
     uint64_t tables, partitions; /* currently cached */
 };
 void route_stats(struct route *r, struct route_stats *ret_stats);
+/* Add the counters that /status shows to an open JSON object. */
+void route_add_status(struct route *r, struct tc_buf *json);
 
 #endif

@@ -11,7 +11,7 @@ import urllib.error
 
 import pytest
 
-from conftest import BIN, http_get, wait_for
+from conftest import BIN, free_base, http_get, wait_for
 from workload import Load
 
 DAEMONS = ["archiver", "autoadmin", "backup", "canary", "console", "gac", "memds", "router", "scrubber", "storage", "streams", "trigger"]
@@ -122,6 +122,24 @@ def test_admin_endpoint_of_every_daemon(cluster):
         with pytest.raises(urllib.error.HTTPError, match="404"):
             http_get(port, "/nowhere")
         assert run(BIN / "tercet", "health", str(port)).returncode == 0
+
+
+def test_router_status_escapes_names(tmp_path):
+    port, node, zone = free_base(), 'router "one"', "zone\\"
+    addresses = [f"--{option}=127.0.0.1:{port + i}" for i, option in enumerate(("admin-listen", "http-listen", "rpc-listen", "memds"))]
+
+    def status():
+        try:
+            return json.loads(http_get(port, "/status"))
+        except OSError:
+            return {}
+
+    with subprocess.Popen([BIN / "tercet-router", "--node", node, "--zone", zone, "--data", tmp_path, *addresses]) as router:
+        try:
+            wait_for("the router's status", 20, lambda: "finds" in status())
+            assert (status()["node"], status()["zone"]) == (node, zone)
+        finally:
+            router.kill()
 
 
 def ready(port):
