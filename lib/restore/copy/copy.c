@@ -31,6 +31,10 @@ static tc_err load_point(struct copy_pass *p) {
         return copy__fail(
             c, err,
             "the archive has no restore point; check its location, and that a scrubber runs");
+    if (err == TC_ECORRUPT)
+        return copy__fail(c, err,
+                          "the newest restore point in " RESTORE_POINTS_PREFIX
+                          " is damaged; see docs/runbooks/damaged-page.md");
     return copy__check(c, c->source, err);
 }
 

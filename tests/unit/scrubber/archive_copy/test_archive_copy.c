@@ -226,6 +226,17 @@ static void the_copy_keeps_what_the_source_has_lost(void **state) {
     assert_int_equal(restorable_round(), 2);
 }
 
+static void a_damaged_restore_point_is_named(void **state) {
+    (void)state;
+    OK(objstore_put(source.store, "moments/00000000000000000003", TC_SLICE_LIT("damaged")));
+    struct archive_copy c = {.source = source.store, .target = target.store, .run_id = 1};
+    assert_int_equal(archive_copy_run(&c), TC_ECORRUPT);
+    tc_buf_append_u8(&c.why, 0);
+    assert_non_null(strstr((const char *)c.why.data, "in moments/ is damaged"));
+    archive_copy_deinit(&c);
+    assert_int_equal(restorable_round(), 1);
+}
+
 /* A gap holds the restore point back until the group has a snapshot. */
 static void only_a_gap_before_the_point_is_a_defect(void **state) {
     (void)state;
@@ -374,6 +385,7 @@ int main(void) {
         TEST(a_missing_object_leaves_the_previous_point),
         TEST(a_missing_manifest_leaves_the_previous_point),
         TEST(the_copy_keeps_what_the_source_has_lost),
+        TEST(a_damaged_restore_point_is_named),
         TEST(an_ended_group_keeps_its_newer_manifest),
         TEST(a_target_with_other_files_is_left_alone),
         TEST(only_a_gap_before_the_point_is_a_defect),
