@@ -69,6 +69,18 @@ add_custom_target(daemon_tests)
 add_custom_target(unit_tests) # for tests/portability
 add_custom_target(fuzz_targets)
 
+# The path is in a header, because a compiler option would keep clones from sharing any test's
+# entry in ccache.
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/test_include/source_dir.h
+    CONTENT "#define TC_SOURCE_DIR \"@PROJECT_SOURCE_DIR@\"\n" @ONLY)
+
+# Linking the test programs is the largest part of a build with a warm cache, and gold is faster.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=gold TC_HAS_GOLD)
+if(TC_HAS_GOLD AND NOT CMAKE_CROSSCOMPILING)
+    set(TC_TEST_LINKER -fuse-ld=gold)
+endif()
+
 # tc_test(name LINK ... [LABELS ...]): one cmocka binary of every .c file in this folder, run by ctest.
 # Labels: unit (default), sim, daemon, integration; the dev script chooses by them.
 function(tc_test name)
@@ -76,8 +88,9 @@ function(tc_test name)
     file(GLOB sources CONFIGURE_DEPENDS *.c)
     add_executable(test_${name} ${sources} ${ARG_SOURCES})
     target_compile_options(test_${name} PRIVATE ${TC_WARNINGS} -Wno-missing-prototypes)
-    target_compile_definitions(test_${name} PRIVATE _GNU_SOURCE ${ARG_DEFS}
-        TC_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+    target_compile_definitions(test_${name} PRIVATE _GNU_SOURCE ${ARG_DEFS})
+    target_include_directories(test_${name} PRIVATE ${PROJECT_BINARY_DIR}/test_include)
+    target_link_options(test_${name} PRIVATE ${TC_TEST_LINKER})
     target_link_libraries(test_${name} PRIVATE ${ARG_LINK} cmocka)
     if(NOT ARG_LABELS)
         set(ARG_LABELS unit)
@@ -119,6 +132,7 @@ function(tc_fuzz name)
             -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/ ${CMAKE_CURRENT_BINARY_DIR}/found ${corpus})
     else()
         target_sources(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/fuzz/replay.c)
+        target_link_options(fuzz_${name} PRIVATE ${TC_TEST_LINKER})
         add_test(NAME fuzz_${name} COMMAND fuzz_${name} ${corpus})
     endif()
     set_tests_properties(fuzz_${name} PROPERTIES LABELS fuzz TIMEOUT 120)

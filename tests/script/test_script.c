@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "base/mutant.h"
 #include "sim/core/cluster.h"
+#include "source_dir.h"
 
 #include <glob.h>
 #include <stdio.h>

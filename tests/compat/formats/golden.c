@@ -1,5 +1,7 @@
 #include "golden.h"
 
+#include "source_dir.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* A segment written by version 1 of the format must stay readable, record by record. */
 #include "engine/wal/wal.h"
 #include "env/sim/sim.h"
+#include "source_dir.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

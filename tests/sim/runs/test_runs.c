@@ -13,6 +13,7 @@
 
 #include "base/mutant.h"
 #include "sim/core/scenario.h"
+#include "source_dir.h"
 
 enum {
     CLEAN_SEEDS = 16,

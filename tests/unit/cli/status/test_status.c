@@ -8,6 +8,7 @@
 
 #include "cluster/status/summary.h"
 #include "daemon/kinds.h"
+#include "source_dir.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -9,6 +9,7 @@
 
 #include "cli/transfer/export.h"
 #include "cli/transfer/import.h"
+#include "source_dir.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -397,5 +397,8 @@ static int run_one_form(void) {
 }
 
 int main(void) {
+#ifdef __SANITIZE_THREAD__
+    cmocka_set_test_filter("*concurrently*"); /* the other tests have one thread */
+#endif
     return harness_run_both_forms(run_one_form);
 }

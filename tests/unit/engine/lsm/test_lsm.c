@@ -348,6 +348,9 @@ static int run_one_form(void) {
 }
 
 int main(void) {
+#ifdef __SANITIZE_THREAD__
+    cmocka_set_test_filter("*concurrently*"); /* the other tests have one thread */
+#endif
     const struct CMUnitTest tests[] = {cmocka_unit_test(mutants_are_caught)};
     int failed = cmocka_run_group_tests_name("lsm mutants", tests, NULL, NULL);
     return failed + harness_run_both_forms(run_one_form) + keys_tests();
