@@ -1,6 +1,8 @@
 /* Fencing tokens: tracks which attempts may still decide a transaction. */
 #include "core/txn/txn.h"
 
+#include "base/assert.h"
+
 enum {
     FENCES_MAX = 65536,
 };
@@ -41,7 +43,7 @@ void txn_fencing_fence(struct txn_fencing *p, const uint8_t token[TXN_ID_BYTES])
     p->number++;
     if (p->fences.count >= FENCES_MAX) { /* invalidate all tokens; running attempts get new ones */
         tc_map_deinit(&p->fences);
-        p->floor = p->number;
+        p->floor = p->mark = p->number;
         p->since_ns = UINT64_MAX;
     }
     (void)tc_map_put(&p->fences, key_of(token), (void *)(uintptr_t)p->number);
@@ -62,6 +64,7 @@ void txn_fencing_tick(struct txn_fencing *p, uint64_t now_ns) {
         p->since_ns = now_ns;
     else if (p->since_ns < p->mark_ns) /* older fences are forgotten below */
         p->since_ns = p->mark_ns;
+    TC_ASSERT(p->mark >= p->floor); /* a lower floor would make fenced tokens valid again */
     p->floor = p->mark;
     p->mark = ++p->number;
     p->mark_ns = now_ns;

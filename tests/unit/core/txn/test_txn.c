@@ -50,6 +50,24 @@ static void a_leader_tracks_the_time_without_a_fence(void **state) {
     txn_fencing_deinit(&p);
 }
 
+static void a_fenced_token_stays_invalid_when_the_fences_overflow(void **state) {
+    (void)state;
+    struct txn_fencing p = {0};
+    txn_fencing_begin_term(&p, 7, 3, 0);
+    const struct txn_fencing_token fenced = txn_fencing_issue(&p);
+    txn_fencing_fence(&p, ours);
+    for (uint32_t i = 0; i <= 1 << 16; i++) {
+        uint8_t token[TXN_ID_BYTES] = {1};
+        memcpy(&token[1], &i, sizeof i);
+        txn_fencing_fence(&p, token);
+    }
+    for (uint64_t tick = 0; tick < 4; tick++) {
+        txn_fencing_tick(&p, tick * TXN_FENCING_TOKEN_NS / 2);
+        assert_false(txn_fencing_is_valid(&p, &fenced, ours));
+    }
+    txn_fencing_deinit(&p);
+}
+
 static void fencing_tokens_and_fences_expire(void **state) {
     (void)state;
     struct txn_fencing p = {0};
@@ -116,6 +134,7 @@ int main(void) {
         cmocka_unit_test(a_fence_invalidates_earlier_fencing_tokens),
         cmocka_unit_test(a_leader_tracks_the_time_without_a_fence),
         cmocka_unit_test(fencing_tokens_and_fences_expire),
+        cmocka_unit_test(a_fenced_token_stays_invalid_when_the_fences_overflow),
         cmocka_unit_test(lock_and_outcome_rows_round_trip),
         cmocka_unit_test(lock_and_outcome_rows_belong_to_their_item),
     };
