@@ -3,9 +3,9 @@
 
 /* All prefixes of docs/internals/formats/archive.md that hold data. Anything else in the same
  * location is not this archive's, and must not be encrypted. */
-static const char *const DATA_PREFIXES[] = {"identity/", "timeline/",     "moments/",
-                                            "backups/",  "groups/",       "bundles/",
-                                            "unused/",   "availability/", "copy/"};
+static const char *const DATA_PREFIXES[] = {"identity/", "timeline/", "moments/",  "backups/",
+                                            "groups/",   "bundles/",  "unused/",   "availability/",
+                                            "copy/",     "undo/",     "restoring/"};
 
 tc_err walk__data(struct objstore *o, objstore_walk_visit *visit, void *user) {
     for (size_t i = 0; i < sizeof DATA_PREFIXES / sizeof *DATA_PREFIXES; i++)

@@ -1,6 +1,8 @@
 /* Tests of the encryption of an existing archive, under crashes and concurrent writers. */
 #include "world.h"
 
+#include "source_dir.h"
+
 #include <stdio.h>
 
 #define TRIMMED  "groups/1/log"
@@ -34,6 +36,25 @@ static void test_every_page_of_the_archive_and_nothing_else(void **state) {
     OK(enable_and_migrate(world_process(OLD_KEY)));
     expect_encrypted(key, TEXT);
     expect_text(world.raw, "other/groups/1/log", "another cluster's");
+}
+
+static void test_every_documented_prefix(void **state) {
+    (void)state;
+    FILE *page = fopen(TC_SOURCE_DIR "/docs/internals/formats/archive.md", "r");
+    assert_non_null(page);
+    char line[512], prefix[32], key[64];
+    unsigned count = 0;
+    while (fgets(line, sizeof line, page) && strncmp(line, "## ", 3) != 0) {
+        if (sscanf(line, "| `%31[a-z-]", prefix) != 1 || strcmp(prefix, "keys") == 0)
+            continue;
+        snprintf(key, sizeof key, "%s/object", prefix);
+        begin_plain(++count);
+        OK(put_text(world.raw, key, TEXT));
+        OK(enable_and_migrate(world_process(OLD_KEY)));
+        expect_encrypted(key, TEXT);
+    }
+    fclose(page);
+    assert_true(count >= 16);
 }
 
 static void test_an_archive_in_migration_has_both_forms(void **state) {
@@ -124,6 +145,7 @@ static void test_calls_that_outlast_the_migration(void **state) {
 int migration_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_page_of_the_archive_and_nothing_else),
+        cmocka_unit_test(test_every_documented_prefix),
         cmocka_unit_test(test_an_archive_in_migration_has_both_forms),
         cmocka_unit_test(test_a_damaged_object_is_named),
         cmocka_unit_test(test_every_crash),
