@@ -106,6 +106,7 @@ static int restore_all_groups(struct restore *r) {
 
 /* ---- finding the node and the archive */
 
+/* Take the settings that were not given from the local cluster. */
 static int find_local(struct restore *r) {
     if (r->to.data)
         snprintf(r->layout.data, sizeof r->layout.data, "%s", r->to.data);
@@ -119,14 +120,13 @@ static int find_local(struct restore *r) {
         return usage_error("--into: the cluster has no storage node of that name");
     if (process_find(&r->layout, d) != 0)
         return usage_error("--into: that storage node is running; stop the cluster first with "
-                           "`tercet local down`");
+                           "`tercet local down`, or with --group only that node");
     snprintf(r->directory, sizeof r->directory, "%s/%s", r->layout.data, d->node);
     snprintf(r->address, sizeof r->address, "127.0.0.1:%u", d->rpc_port);
     r->zone[0] = d->zone;
-    r->to.archive = r->layout.archive;
-
-    r->to.address = r->address;
-    r->to.zone = r->zone;
+    r->to.archive = r->to.archive ? r->to.archive : r->layout.archive;
+    r->to.address = r->to.address ? r->to.address : r->address;
+    r->to.zone = r->to.zone ? r->to.zone : r->zone;
     return 0;
 }
 
@@ -158,7 +158,7 @@ int recover_into(const struct recover_into_options *options,
     r->to = *options;
     bool is_explicit = r->to.archive && r->to.directory && r->to.zone && r->to.address;
     int code = is_explicit ? 0 : find_local(r);
-    if (is_explicit)
+    if (r->to.directory)
         snprintf(r->directory, sizeof r->directory, "%s", r->to.directory);
     const bool is_machine = is_explicit && access(CLUSTER_MACHINE_CONFIG, R_OK) == 0;
     struct crypto_root *root_key = NULL;

@@ -144,6 +144,9 @@ def test_all_disks_lost(archiving):
     for node in ("storage-a", "storage-b", "storage-c"):
         shutil.rmtree(archiving.data / node)
     into = ("recover", "--into", "storage-a", "--data", archiving.data)
+    (archiving.data / "empty").mkdir()
+    elsewhere = archiving.tercet(*into, "--archive", f"dir:{archiving.data}/empty", "--directory", archiving.data / "other", check=False)
+    assert elsewhere.returncode == 1 and not (archiving.data / "storage-a").exists(), elsewhere
     done = archiving.tercet(*into, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "is not empty" in archiving.tercet(*into, check=False).stderr
