@@ -82,7 +82,7 @@ static void create_table(struct probe *p) {
                   "\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}],"
                   "\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}]}");
     struct request_result r = request_send(p, "CreateTable");
-    DAEMON_INFO(p->config.log, "table created: router=%s table=%s outcome=%s", p->config.router,
+    DAEMON_INFO(p->config.log, "table requested: router=%s table=%s outcome=%s", p->config.router,
                 p->table, r.outcome[0] ? r.outcome : "ok");
     p->table_grace_ns = daemon_now_ns() + TABLE_GRACE_MS * UINT64_C(1000000);
 }
@@ -90,12 +90,13 @@ static void create_table(struct probe *p) {
 /* Return true if the request failed only because the table is new. If the table existed and has
  * disappeared, it is created again, but the failure counts. */
 static bool is_table_new(struct probe *p, const struct request_result *r) {
+    p->has_seen_table |= r->outcome[0] == '\0';
     if (strcmp(r->outcome, "ResourceNotFoundException") != 0)
         return false;
     p->known = false;
     if (daemon_now_ns() < p->table_grace_ns)
         return true;
-    bool first = p->table_grace_ns == 0;
+    bool first = p->table_grace_ns == 0 && !p->has_seen_table;
     create_table(p);
     return first;
 }

@@ -62,6 +62,7 @@ struct probe {
      * group that had no leader. The period starts at this process's first write. */
     uint64_t settled_ns;
     uint64_t table_grace_ns; /* until this time, a new table may still be unavailable */
+    bool has_seen_table;
     struct pace pace;
     uint64_t weight; /* of the current probe in the availability figures */
     _Atomic uint64_t watched_until_ns;

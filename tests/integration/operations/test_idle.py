@@ -20,6 +20,17 @@ def test_canary_slows_down_until_its_metrics_are_read(cluster):
     wait_for("the watched canary to send more requests", 60, lambda: lead() > before + 30)
 
 
+def test_a_restarted_canary_counts_the_loss_of_its_table(cluster):
+    db = cluster.client()
+    cluster.kill("canary-a")
+    cluster.one("start", "canary-a")
+    cluster.wait_until_listening("canary-a")
+    wait_for("a successful probe", 60, lambda: any(r["ok"] for r in cluster.status("canary-a").get("routers", [])))
+    db.update_table(TableName="tercet-canary-a", DeletionProtectionEnabled=False)
+    db.delete_table(TableName="tercet-canary-a")
+    wait_for("a failed probe", 60, lambda: any(v for name, v in cluster.metrics("canary-a").items() if "ResourceNotFound" in name))
+
+
 def test_restore_recognizes_an_idle_cluster_without_its_scrubber(cluster, tmp_path):
     """Only autoadmin's lease renewals then show that the cluster is running."""
     def is_recognized():
