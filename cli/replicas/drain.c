@@ -89,10 +89,10 @@ static int set_drain_mark(struct view *v, const char *node, bool draining) {
                "before `tercet drain %s --watch` has finished\n",
                node, h.replicas, h.leads, node);
     if (draining && !has_target_in_zone(v, node))
-        fprintf(stderr, "tercet drain: no replica can move, because every other storage node in "
-                        "this zone is unreachable or being drained. While all three zones are up, "
-                        "replicas move only within their "
-                        "zone; add a node to the zone\n");
+        fprintf(stderr,
+                "tercet drain: no other storage node in this zone is available. Replicas move to "
+                "other zones if a node there can take them, and a group with two replicas in one "
+                "zone does not survive its loss. Add a node to this zone, or use --cancel\n");
     return 0;
 }
 
@@ -150,16 +150,16 @@ const struct command drain_command = {
     .usage = "drain NODE [--watch] [options]\n"
              "drain NODE --cancel [options]\n"
              "drain [options]",
-    .description =
-        "Mark a storage node as draining. Autoadmin first transfers the node's "
-        "leaderships, and then moves its replicas one at a time to other nodes in the "
-        "same zone. Clients are not affected. The drain request is stored in the system tables, "
-        "so the drain continues after this command exits or autoadmin restarts.\n"
-        "\n"
-        "Once the node holds no replicas it can be stopped permanently, and the cluster "
-        "then forgets it.\n"
-        "\n"
-        "Without NODE, list the draining nodes and what they still hold.",
+    .description = "Mark a storage node as draining. Autoadmin first transfers the node's "
+                   "leaderships, and then moves its replicas one at a time to other nodes in the "
+                   "same zone if possible. Clients are not affected. The drain request is stored "
+                   "in the system tables, "
+                   "so the drain continues after this command exits or autoadmin restarts.\n"
+                   "\n"
+                   "Once the node holds no replicas it can be stopped permanently, and the cluster "
+                   "then forgets it.\n"
+                   "\n"
+                   "Without NODE, list the draining nodes and what they still hold.",
     .exit_status =
         "  0\tSuccess.\n"
         "  1\tThe drain request could not be read or written, or the node became unreachable "

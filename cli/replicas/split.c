@@ -95,7 +95,7 @@ const struct command split_command = {
     .summary = "Split a group into two.",
     .usage = "split GROUP [--key HEX] [--no-wait] [options]",
     .description = "Split a group into two. Both halves stay on the same nodes, so no item crosses "
-                   "the network, and requests are delayed by only a few milliseconds.\n"
+                   "the network, and requests are delayed only briefly.\n"
                    "\n"
                    "The request is stored in the system tables, and autoadmin carries it out. This "
                    "command prints each step until both new groups are serving and are in the "

@@ -21,7 +21,8 @@
       "maximum size of the write-ahead log; writes are rejected shortly before it is reached")     \
     X(BOOL, allow_archive_gaps, "false", 0, 0, "",                                                 \
       "if the log fills while the archive is down, drop unarchived entries instead of rejecting "  \
-      "writes; restores and streams then lack that period; use the same value for all nodes")      \
+      "writes; restores and streams then lack that period; use the same value for all nodes; "     \
+      "needs format level 4")                                                                      \
     X(U64, wal_cache_bytes, "64M", 0, 17179869184, "bytes",                                        \
       "memory for the newest log entries of all replicas together; the limit excludes entries "    \
       "that are not yet on disk and an overhead of 200 bytes for each entry in the log")           \
