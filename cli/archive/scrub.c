@@ -163,18 +163,18 @@ static int print_reply(const Tercet__Pb__ScrubRunReply *r, bool json) {
 }
 
 /* The catalog's groups that no storage node reports. The caller frees *ret_group_ids. */
-static size_t find_missing(struct cluster *c, uint64_t **ret_group_ids) {
+static bool find_missing(struct cluster *c, uint64_t **ret_group_ids, size_t *ret_count) {
     struct groups groups;
     (void)cluster_request_reports(c);
     groups_of(c, &groups);
-    size_t count = recover_find_missing(c, &groups, ret_group_ids);
+    const bool is_known = recover_find_missing(c, &groups, ret_group_ids, ret_count);
     groups_free(&groups);
-    return count;
+    return is_known;
 }
 
 /* The scrubber checks only the groups that storage nodes report. A group that is created between
  * the nodes' reports and the read of the catalog seems to be missing, so it must be missing twice.
- * Returns the number of groups that were reported. */
+ * Returns the number of problems that were reported. */
 static size_t report_missing(struct cluster *c) {
     uint64_t *first = NULL, *second = NULL;
     size_t reported = 0;
@@ -183,10 +183,15 @@ static size_t report_missing(struct cluster *c) {
                         "no storage node is known; add --storage\n");
         return 0;
     }
-    size_t first_count = find_missing(c, &first);
-    size_t second_count = first_count > 0 ? find_missing(c, &second) : 0;
+    size_t first_count = 0, second_count = 0;
+    const bool has_first = find_missing(c, &first, &first_count);
+    if ((!has_first || first_count > 0) && !find_missing(c, &second, &second_count)) {
+        fprintf(stderr, "tercet: cannot check for groups that have lost all replicas, because the "
+                        "catalog does not respond; see `tercet status`\n");
+        reported++;
+    }
     for (size_t i = 0; i < second_count; i++) {
-        bool twice = false;
+        bool twice = !has_first;
         for (size_t k = 0; k < first_count && !twice; k++)
             twice = first[k] == second[i];
         if (twice)

@@ -3,6 +3,7 @@
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
+#include "cluster/admin/clock.h"
 #include "cluster/emit/emit.h"
 #include "engine/system/system.h"
 #include "print_message.h"
@@ -36,6 +37,11 @@ static const struct recovery_reporter reporter = {.message = print_message};
 
 /* ---- applying it */
 
+enum {
+    CATALOG_PATIENCE_MS = 30000,
+    CATALOG_PAUSE_MS = 200,
+};
+
 static void print_children(const struct recovery *r) {
     if (connect_options.json)
         return;
@@ -43,18 +49,29 @@ static void print_children(const struct recovery *r) {
     recover_print_groups(r);
 }
 
-/* The system tables can be read only now. Returns false if they name a group that no node has. */
-static bool check_gone(struct recover_job *j) {
+static bool refresh_gone(struct recover_job *j) {
     struct groups now = {0};
-    if (cluster_request_reports(j->recovery.cluster) == 0) {
-        fprintf(stderr,
-                "tercet recover: no storage node responds any more; run this command again\n");
+    if (cluster_request_reports(j->recovery.cluster) == 0)
         return false;
-    }
     groups_of(j->recovery.cluster, &now);
     free(j->gone);
-    j->gone_count = recover_find_missing(j->recovery.cluster, &now, &j->gone);
+    const bool is_known = recover_find_missing(j->recovery.cluster, &now, &j->gone, &j->gone_count);
     groups_free(&now);
+    return is_known;
+}
+
+/* Returns true if the catalog can be read, and some node has each group that it names. */
+static bool check_gone(struct recover_job *j) {
+    const uint64_t until_ms = admin_now_ms() + CATALOG_PATIENCE_MS;
+    while (!refresh_gone(j)) {
+        if (admin_now_ms() >= until_ms) {
+            recovery_error(&reporter,
+                           "cannot check for groups that have lost all replicas, because the "
+                           "catalog does not respond; run this command again");
+            return false;
+        }
+        admin_sleep_ms(CATALOG_PAUSE_MS);
+    }
     if (j->gone_count > 0 && j->json)
         fprintf(stderr, "tercet recover: %zu groups have no replica; `tercet recover` lists them\n",
                 j->gone_count);
@@ -241,6 +258,10 @@ static int accept_rollback(struct recover_job *j, const char *name) {
         printf("%s had %zu fenced replicas; all of its replicas vote now\n", name, fenced);
     if (fenced > 0)
         recover_transactions_remind(/* since_ms= */ 0);
+    else
+        recovery_note(&reporter,
+                      "If an earlier --accept-rollback was interrupted, run `tercet recover` with "
+                      "each of --skip-ids, --refill and --transactions TIME");
     return update_catalog_after_rollback(j, fenced);
 }
 
@@ -261,12 +282,13 @@ static int plan_and_apply(struct recover_job *j) {
         return skip_ids(j);
     if (options.refill)
         return refill(j);
-    j->gone_count = recover_find_missing(j->recovery.cluster, &j->recovery.groups, &j->gone);
+    const bool is_listed =
+        recover_find_missing(j->recovery.cluster, &j->recovery.groups, &j->gone, &j->gone_count);
     if (!recover_plan_make(j->recovery.cluster, &j->recovery.groups, &j->recovery.options,
                            &j->recovery.plan))
         return 2;
     if (j->recovery.plan.count == 0 && j->gone_count == 0)
-        return check_if_pending(j);
+        return check_if_pending(j) == 0 && (is_listed || check_gone(j)) ? 0 : 1;
     bool as_planned = options.apply && strtoull(options.apply, NULL, 16) == j->recovery.plan.id;
     if (j->json)
         recover_print_json(j);
@@ -299,10 +321,7 @@ static int recover_from_archive(const struct command_call *call) {
         if (o->group_ids[o->group_id_count] == 0)
             return command_usage_error(call, "--group takes a group id, not '%s'", text);
     }
-    const int code = recover_into(o, &reporter);
-    if (code == 0)
-        recover_transactions_remind(/* since_ms= */ 0);
-    return code;
+    return recover_into(o, &reporter);
 }
 
 static int run_recover(const struct command_call *call) {
@@ -320,13 +339,16 @@ static int run_recover(const struct command_call *call) {
             call, "--transactions cannot be combined with --lost or --without-archive");
     bool plans =
         options.apply || options.lost.count > 0 || options.transactions || options.into.directory;
-    if (plans + (options.accept_rollback != NULL) + options.accept_transactions + options.skip_ids +
-            options.refill >
-        1)
+    const int actions = (options.accept_rollback != NULL) + options.accept_transactions +
+                        options.skip_ids + options.refill;
+    if (plans + actions > 1)
         return command_usage_error(
             call,
             "--accept-rollback, --accept-transactions, --skip-ids and --refill cannot be combined "
             "with each other, or with --lost, --transactions, --directory or --apply");
+    if (actions > 0 && (options.without_archive || options.into.archive || options.into.root_key))
+        recovery_note(&reporter, "--without-archive, --archive and --root-key have no effect, "
+                                 "because this action does not read the archive");
     return connect_and_run(call, COMMAND_CHANGES_CLUSTER, recover_quorums);
 }
 

@@ -7,6 +7,7 @@
 #include "cli/local/process.h"
 #include "engine/archive/tails.h"
 #include "env/fs.h"
+#include "recover_transactions.h"
 #include "restore/recovery/offline_node.h"
 #include "restore/recovery/reporter.h"
 #include "restore/recovery/restore_point.h"
@@ -130,9 +131,9 @@ static int find_local(struct restore *r) {
     return 0;
 }
 
+/* A new disk has "lost+found". */
 static void count_name(void *user, const char *name) {
-    (void)name;
-    ++*(size_t *)user;
+    *(size_t *)user += strcmp(name, "lost+found") != 0;
 }
 
 static int open_store(struct restore *r) {
@@ -176,6 +177,8 @@ int recover_into(const struct recover_into_options *options,
         code = offline_node_open_archive(&r->node, /* is_shared= */ false) ? open_store(r) : 1;
     if (code == 0)
         code = restore_all_groups(r);
+    if (r->done > 0)
+        recover_transactions_remind(/* since_ms= */ 0);
     restore_groups_deinit(&r->groups);
     offline_node_close(&r->node);
     crypto_root_free(root_key);

@@ -137,8 +137,9 @@ bool recover_apply(struct recovery *r, bool *ret_complete) {
     /* The system group comes first, because no other group can heal without it. */
     size_t first = possible > 0 && r->plan.at[0].group->group_id == SYSTEM_GID;
     size_t done = recover_range(r, 0, first);
-    bool ids_are_safe =
-        done == 0 || recover_skip_ids(r->cluster, &r->groups, r->options.reporter) != 0;
+    /* An interrupted run may have recovered the system group, and not yet skipped its ids. */
+    bool ids_are_safe = possible == 0 || done < first ||
+                        recover_skip_ids(r->cluster, &r->groups, r->options.reporter) != 0;
     *ret_complete = false;
     /* A global table must be marked before its groups serve without their archived entries. */
     if (r->options.without_archive && possible > 0 &&

@@ -31,7 +31,8 @@ static void add_table(struct tc_slice data, struct recover_listing *out) {
 
 void recover_list_groups(struct cluster *c, const struct groups *g, struct recover_listing *out) {
     struct records r = {0};
-    if (records_open(&r, c, g) == TC_OK)
+    out->is_unknown = records_open(&r, c, g) != TC_OK;
+    if (!out->is_unknown)
         for (size_t i = 0; i < r.tables.count; i++)
             add_table(r.tables.at[i].data, out);
     records_close(&r);
@@ -42,7 +43,8 @@ void recover_listing_deinit(struct recover_listing *l) {
     tc_buf_deinit(&l->creating);
 }
 
-size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids) {
+bool recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids,
+                          size_t *ret_count) {
     struct recover_listing listing = {0};
     const uint64_t system = SYSTEM_GID;
     size_t count = 0;
@@ -56,5 +58,6 @@ size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t 
         if (groups_find(g, listed[i]) == NULL)
             (*ret_group_ids)[count++] = listed[i];
     recover_listing_deinit(&listing);
-    return count;
+    *ret_count = count;
+    return *ret_group_ids && !listing.is_unknown;
 }

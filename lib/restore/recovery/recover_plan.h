@@ -46,6 +46,7 @@ struct recover_plan {
 struct recover_listing {
     struct tc_buf active;
     struct tc_buf creating;
+    bool is_unknown; /* the catalog could not be read */
 };
 
 /* Make a recovery plan. If a name in o->lost is unknown, or refers to a node or disk that is not
@@ -57,9 +58,11 @@ void recover_plan_free(struct recover_plan *p);
 void recover_list_groups(struct cluster *c, const struct groups *g, struct recover_listing *out);
 void recover_listing_deinit(struct recover_listing *l);
 /* List the groups that are in the catalog but have no replica on any reporting storage node, and
- * return their number. If the system group is missing, it is the only group listed, because it
- * holds the catalog. The caller frees *ret_group_ids. */
-size_t recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids);
+ * count them. If the system group is missing, it is the only group listed, because it
+ * holds the catalog. Returns false if the catalog cannot be read. The caller always frees
+ * *ret_group_ids. */
+TC_MUST_USE bool recover_find_missing(struct cluster *c, const struct groups *g,
+                                      uint64_t **ret_group_ids, size_t *ret_count);
 bool recover_plan_possible(const struct recover_plan *p);
 /* Return the time up to which all groups of the plan are complete, or 0 if that is unknown. */
 uint64_t recover_oldest_ms(const struct recover_plan *p);

@@ -147,6 +147,7 @@ def test_all_disks_lost(archiving):
     (archiving.data / "empty").mkdir()
     elsewhere = archiving.tercet(*into, "--archive", f"dir:{archiving.data}/empty", "--directory", archiving.data / "other", check=False)
     assert elsewhere.returncode == 1 and not (archiving.data / "storage-a").exists(), elsewhere
+    (archiving.data / "storage-a/lost+found").mkdir(parents=True)
     done = archiving.tercet(*into, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "is not empty" in archiving.tercet(*into, check=False).stderr

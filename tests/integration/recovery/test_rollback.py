@@ -142,6 +142,8 @@ def test_keeping_the_other_side_skips_ids(archiving):
     assert "next_id" not in recover("--accept-rollback", "storage-b")  # the system group has no quorum yet
     first = recover("--accept-rollback", "storage-c")["next_id"]
     assert first > time.time()
+    again = archiving.tercet("recover", "--accept-rollback", "storage-c", "--without-archive", "--data", archiving.data).stderr
+    assert "--skip-ids" in again and "no effect" in again
 
     # The number of skipped IDs depends on the time, so that two recoveries from one copy continue at different IDs.
     began, skipped = int(time.time()), 1 << 20

@@ -1,4 +1,5 @@
 /* Plans the recovery of a group of three members, of which only node a has a replica. */
+#include "cluster/admin/records.h"
 #include "engine/store/state_text.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
@@ -167,6 +168,20 @@ static void a_quorum_of_log_replicas_must_be_restored(void **state) {
     expect_plan(/* c_responds= */ true, "no intact replica is left", 1);
 }
 
+tc_err __wrap_records_open(struct records *r, struct cluster *c, const struct groups *g) {
+    (void)r, (void)c, (void)g;
+    return TC_ETIMEOUT;
+}
+
+static void an_unreadable_catalog_does_not_show_that_no_group_is_missing(void **state) {
+    (void)state;
+    const struct groups groups = {.at = &(struct group){.group_id = SYSTEM_GID}, .count = 1};
+    uint64_t *ids = NULL;
+    size_t count = 0;
+    assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count));
+    free(ids);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(an_active_group_continues_without_absent_replicas, reset),
@@ -178,6 +193,7 @@ int main(void) {
         cmocka_unit_test_setup(a_new_group_is_left_to_autoadmin_until_it_has_started, reset),
         cmocka_unit_test_setup(a_replica_that_has_lost_its_promises_is_no_voter, reset),
         cmocka_unit_test_setup(a_quorum_of_log_replicas_must_be_restored, reset),
+        cmocka_unit_test(an_unreadable_catalog_does_not_show_that_no_group_is_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
