@@ -211,6 +211,12 @@ static const char *apply_options(struct cluster_restore *r) {
         return "give --until and --allow-partial to the restore that follows --undo";
     if (options.drill && options.partly)
         return "a drill accepts no partial result; omit --allow-partial";
+    /* Release 1cac357 accepted these for a plain restore, which therefore only warns. */
+    const bool is_undo_or_part = options.undo_id != 0 || options.place.is_part;
+    if (options.place.config && options.place.data && (is_undo_or_part || options.drill))
+        return "give only one of --data and --config";
+    if (options.place.config && options.place.port && is_undo_or_part)
+        return "--port applies only to a local cluster or a drill";
     return options.scratch && !options.drill ? "--scratch applies only to --drill" : NULL;
 }
 

@@ -228,6 +228,10 @@ static bool read_config(const char *config, struct restore_place *ret) {
     return read;
 }
 
+static void warn_ignored(const char *option, const char *config) {
+    fprintf(stderr, "tercet restore: warning: %s is ignored, because %s configures the node\n", option, config);
+}
+
 static bool find_machine(const char *config, const struct restore_place_options *o,
                          struct restore_place *ret) {
     const struct restore_node *n = &ret->nodes[0];
@@ -236,6 +240,10 @@ static bool find_machine(const char *config, const struct restore_place_options 
                         "own --part\n");
         return false;
     }
+    if (o->data)
+        warn_ignored("--data", config);
+    if (o->port)
+        warn_ignored("--port", config);
     if (!read_config(config, ret) || !same_archive(o->archive, ret->archive, config) ||
         !is_cluster_stopped(config) || !is_empty_or_resumable(n->directory, n->name) ||
         !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
