@@ -164,12 +164,13 @@ static bool restore_with_retries(struct cluster_restore *j) {
 }
 
 /* The few writes after the latest restore point are not known to be consistent, so they alone are
- * no reason to keep a history. A stopped scrubber or a gap can hold that point back for days. */
+ * no reason to keep a history. A stopped scrubber or a gap can hold that point back for days.
+ * Without a restore point, any discarded write may be wanted. */
 static bool keep_later_history(struct cluster_restore *j) {
     const struct restore_state *s = &j->state;
     const uint64_t point_ms = j->groups.complete_ms;
     const bool is_point_old =
-        point_ms != 0 && max_u64(s->sum.newest_ms, j->groups.end_ms) > s->at_ms + USUAL_LAG_MS;
+        point_ms == 0 || max_u64(s->sum.newest_ms, j->groups.end_ms) > s->at_ms + USUAL_LAG_MS;
     if (j->is_drill || s->is_rewinding || (s->at_ms >= point_ms && !is_point_old))
         return true;
     return restore_undo_keep(&j->node, &j->state.undo_id) && restore__save(j);

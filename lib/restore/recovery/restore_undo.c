@@ -1,10 +1,12 @@
 #include "restore/recovery/restore_undo.h"
 
 #include "engine/archive/tails.h"
+#include "engine/system/system.h"
 #include "objstore/walk.h"
 #include "proto/arena.h"
 #include "restore/plan/pins.h"
 #include "restore/plan/plan.h"
+#include "restore/recovery/restore_point.h"
 #include "restore/recovery/restore_time.h"
 #include "restore/restore_points/restore_points.h"
 #include "scrub/run/run.h"
@@ -14,6 +16,7 @@
 #include <stdlib.h>
 
 #define TIMELINE_SLOT UINT64_MAX /* like POINT_SLOT, for the hash of the timeline */
+#define NO_POINT "this history has no restore point\n" /* in POINT_SLOT */
 
 enum {
     KEY_BYTES = OBJSTORE_KEY_BYTES_MAX + 1,
@@ -168,6 +171,7 @@ static void report_damaged_bundle(const struct offline_node *n) {
                       key);
 }
 
+/* positions is NULL if the archive has no restore point. */
 static tc_err keep_history(struct history *h, const struct archive_positions *positions) {
     char key[RESTORE_POINTS_KEY_BYTES];
     struct archive_timeline timeline = {0};
@@ -184,8 +188,19 @@ static tc_err keep_history(struct history *h, const struct archive_positions *po
     tc_buf_append_u64(&h->object, timeline.hash);
     TC_TRY(write_kept(h, TIMELINE_SLOT));
     tc_buf_clear(&h->object);
-    restore_points_encode(h->id, positions, key, &h->object);
+    if (positions)
+        restore_points_encode(h->id, positions, key, &h->object);
+    else
+        tc_buf_append_str(&h->object, NO_POINT);
     return write_kept(h, POINT_SLOT);
+}
+
+static tc_err keep_history_without_point(struct history *h) {
+    struct archive_manifest m = {0};
+    TC_TRY(archive_log_load(h->node->archive, h->node->tails, SYSTEM_GID, &m));
+    h->id = restore_point_newest_write(&m);
+    archive_manifest_deinit(&m);
+    return h->id != 0 ? keep_history(h, /* positions= */ NULL) : TC_ENOTFOUND;
 }
 
 bool restore_undo_keep(const struct offline_node *n, uint64_t *ret_id) {
@@ -194,6 +209,8 @@ bool restore_undo_keep(const struct offline_node *n, uint64_t *ret_id) {
     tc_err err = restore_points_load(n->archive, &h.id, &positions);
     if (err == TC_OK || err == TC_ECORRUPT)
         err = keep_history(&h, &positions);
+    else if (err == TC_ENOTFOUND)
+        err = keep_history_without_point(&h);
     *ret_id = h.id;
     archive_positions_deinit(&positions);
     history_deinit(&h);
@@ -240,7 +257,8 @@ static tc_err replace_history(struct history *h, const Tercet__Pb__RestorePlan *
     TC_TRY(objstore_remove_all(o, RESTORE_POINTS_PREFIX));
     TC_TRY(read_kept(h, POINT_SLOT));
     (void)snprintf(key, sizeof key, RESTORE_POINTS_PREFIX "%020" PRIu64, h->id);
-    TC_TRY(objstore_put(o, key, tc_buf_slice(&h->object)));
+    if (!tc_slice_eq(tc_buf_slice(&h->object), TC_SLICE_LIT(NO_POINT)))
+        TC_TRY(objstore_put(o, key, tc_buf_slice(&h->object)));
     TC_TRY(archive_timeline_begin(o, offline_node_random(NULL)));
     TC_TRY(objstore_remove_all(o, PINS_UNDO_RUNNING_PREFIX));
     return pins_remove_plan(o, h->plan_key);

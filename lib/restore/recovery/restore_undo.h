@@ -1,7 +1,8 @@
 /* Keep the history that a restore to an earlier time discards, and bring it back
  * (docs/internals/protocols/recover.md#undoing-a-restore).
  *
- * A kept history is named by the time of its latest restore point, in milliseconds. Calls block,
+ * A kept history is named by the time of its latest restore point, in milliseconds, or by the
+ * system group's newest write if it has no restore point. Calls block,
  * and can be repeated after a crash. On failure they report the error and return false. No cluster
  * may be writing to the archive while it is changed. */
 #ifndef TC_RESTORE_RECOVERY_RESTORE_UNDO_H

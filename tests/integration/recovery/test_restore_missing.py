@@ -1,5 +1,6 @@
 """`tercet restore` on copies of one archive: how it handles groups whose history is missing, and which timestamps it sets."""
 import concurrent.futures
+import re
 import shutil
 import time
 
@@ -144,6 +145,19 @@ def test_an_archive_without_its_restore_point_needs_consent(lost, tmp_path):
     assert refused.returncode == 1 and "it has no restore point" in refused.stderr, refused
     done = restore(other, *until, "--allow-partial")
     assert done.returncode == 0 and "Not verified" in done.stdout and "Complete up to" not in done.stdout, done
+    shutil.rmtree(other.data / "storage-a")
+    assert restore(other, "--undo", re.search(r"Kept .* --undo (\d+)", done.stdout)[1]).returncode == 0
+    refused = restore(other, *until)
+    assert refused.returncode == 1 and "it has no restore point" in refused.stderr, refused
+
+
+def test_config_does_not_silently_override_local_options(lost, tmp_path):
+    other = lost.copy(tmp_path / "data")
+    for option, value in (("--data", other.data), ("--port", "9000")):
+        command = ("restore", "--config", tmp_path / "absent.conf", option, value)
+        assert f"{option} is ignored" in other.tercet(*command, check=False).stderr
+        for mode in (("--undo", "1"), ("--part", "1/2")):
+            assert other.tercet(*command, *mode, check=False).returncode == 2
 
 
 def restored_groups(other):

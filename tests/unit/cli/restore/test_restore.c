@@ -6,6 +6,8 @@
 #include "restore/recovery/lost_ids.h"
 #include "restore/recovery/restore_time.h"
 #include "restore/recovery/restore_timeline.h"
+#include "restore/recovery/restore_undo.h"
+#include "restore/restore_points/restore_points.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -70,6 +72,7 @@ struct world {
     struct intake *intake;
     struct scrub_env env;
     struct paxos_mark last;
+    uint64_t group_id;
     uint64_t generation;
     uint32_t format_level; /* from 2 on, short runs are in bundles */
 };
@@ -86,7 +89,7 @@ static uint64_t wall_ms(void *user) {
 }
 
 static void world_init(struct world *w) {
-    *w = (struct world){.sim = sim_fs_new(1)};
+    *w = (struct world){.sim = sim_fs_new(1), .group_id = GROUP};
     OK(tc_fs_mkdir(sim_fs_fs(w->sim), "store"));
     OK(tc_fs_mkdir(sim_fs_fs(w->sim), "scratch"));
     OK(objstore_dir_new(sim_fs_fs(w->sim), "store", &w->store));
@@ -123,7 +126,7 @@ static void archive(struct world *w, uint64_t from, uint64_t count) {
                                 .type = PAXOS_WRITE,
                                 .body_len = (uint32_t)body.len,
                                 .body_crc = tc_crc32c(0, body.data, body.len)};
-        e.chain = paxos_chain(GROUP, w->last.chain, &e);
+        e.chain = paxos_chain(w->group_id, w->last.chain, &e);
         const struct archive_entry a = {.index = e.index,
                                         .ballot = e.ballot,
                                         .chain = e.chain,
@@ -134,7 +137,7 @@ static void archive(struct world *w, uint64_t from, uint64_t count) {
         w->last = (struct paxos_mark){e.index, e.ballot, e.chain};
         tc_buf_deinit(&body);
     }
-    const struct intake_offer o = {.segment = {.group_id = GROUP,
+    const struct intake_offer o = {.segment = {.group_id = w->group_id,
                                                .first = before.index + 1,
                                                .last = w->last.index,
                                                .chain_before = before.chain,
@@ -149,7 +152,7 @@ static void archive(struct world *w, uint64_t from, uint64_t count) {
     OK(intake_handle_offer(w->intake, &o, &reply));
     if (reply.waits) {
         OK(intake_flush(w->intake, 1000000));
-        OK(intake_finish_reply(w->intake, GROUP, o.replica_id, o.segment.last, &reply));
+        OK(intake_finish_reply(w->intake, w->group_id, o.replica_id, o.segment.last, &reply));
     }
     assert_int_equal(reply.archived, w->last.index);
     tc_buf_deinit(&entries);
@@ -157,7 +160,7 @@ static void archive(struct world *w, uint64_t from, uint64_t count) {
 
 static struct reference *rebuild(struct world *w, uint64_t at_ms) {
     struct tc_buf why = {0};
-    struct reference *r = scrub_rebuild_group_at(&w->env, GROUP, at_ms, &why);
+    struct reference *r = scrub_rebuild_group_at(&w->env, w->group_id, at_ms, &why);
     assert_int_equal(why.len, 0);
     assert_non_null(r);
     return r;
@@ -227,6 +230,30 @@ static void test_archive_is_rewound(void **state) {
     (void)state;
     check_rewind(/* format_level= */ 1);
     check_rewind(/* format_level= */ 2);
+}
+
+static void ignore_message(void *user, bool is_error, const char *text) {
+    (void)user, (void)is_error, (void)text;
+}
+
+static void test_undo_without_a_restore_point(void **state) {
+    (void)state;
+    struct world w;
+    uint64_t id = 0, again = 0, point_ms = 0;
+    world_init(&w);
+    w.group_id = SYSTEM_GID;
+    const struct recovery_reporter reporter = {.message = ignore_message};
+    const struct offline_node n = {.archive = w.store, .tails = w.env.tails, .reporter = &reporter};
+    archive(&w, 1, WRITES);
+    assert_true(restore_undo_keep(&n, &id) && restore_undo_keep(&n, &again));
+    assert_int_equal(id, again);
+    archive(&w, 20, 3);
+    assert_true(restore_undo_apply(&n, id));
+    assert_int_equal(restore_points_newest(w.store, &point_ms), TC_ENOTFOUND);
+    struct reference *r = rebuild(&w, UINT64_MAX);
+    assert_int_equal(count_items(r), WRITES);
+    reference_free(r);
+    world_deinit(&w);
 }
 
 /* ---- the system's records */
@@ -358,6 +385,7 @@ static void test_records(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_times),
                                        cmocka_unit_test(test_archive_is_rewound),
-                                       cmocka_unit_test(test_records)};
+                                       cmocka_unit_test(test_undo_without_a_restore_point),
+cmocka_unit_test(test_records)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
