@@ -298,15 +298,18 @@ static void fail_read(struct trigger_task *t, tc_err err, const struct trigger_p
                       uint64_t now_ms) {
     const bool is_lost = err == TC_ENOTFOUND, resumes = is_lost && page->gap_end.text[0];
     const bool waits = is_lost && page->gap_end_unknown && !t->shard.expired;
+    const bool is_position_rejected = err == TC_ESTALE && !t->iterator[0];
     if (err == TC_ESTALE || is_lost)
         t->iterator[0] = '\0';
     if (resumes)
         t->position.after = page->gap_end;
     t->alarm = is_lost;
     t->passed_gap |= resumes || waits;
-    /* A restore or a recovery can end a shard before a position that was already read. */
-    bool is_past_end =
-        t->shard.last.text[0] && strcmp(t->position.after.text, t->shard.last.text) >= 0;
+    /* A restore or a recovery can end a shard before a position that was already read. At the last
+     * record itself, a failed read is repeated, because a gap may follow that record. */
+    const int order = strcmp(t->position.after.text, t->shard.last.text);
+    const bool is_past_end =
+        t->shard.last.text[0] && (order > 0 || (order == 0 && (is_lost || is_position_rejected)));
     t->at_end = (is_lost && !resumes && !waits) || is_past_end;
     t->read_due_ms = now_ms + backoff_ms(t, t->read_failures++, READ_BACKOFF_MS_MAX);
 }

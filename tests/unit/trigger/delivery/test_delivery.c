@@ -64,9 +64,30 @@ static void a_shard_is_skipped_only_if_nothing_is_left(void **state) {
         task_after_loss(TRIMMED(". AFTER_SEQUENCE_NUMBER 17", ""), /* expired= */ false).at_end);
 }
 
+static bool ends_after(enum trigger_action action, tc_err err, struct trigger_sequence position) {
+    struct trigger_task t = {
+        .shard.last = {"17"}, .position.after = position, .prng = tc_prng(1), .in_flight = action};
+    t.iterator[0] = action == TRIGGER_READ ? 'i' : '\0';
+    trigger_task_read(&t, err, &(struct trigger_page){.gap_end_unknown = true}, /* now_ms= */ 0);
+    assert_int_equal(t.alarm, err == TC_ENOTFOUND);
+    return t.at_end;
+}
+
+static void a_failed_read_does_not_hide_a_final_gap(void **state) {
+    const struct trigger_sequence last = {"17"}, dropped = {"18"};
+    (void)state;
+    assert_false(ends_after(TRIGGER_READ, TC_EUNAVAILABLE, last));
+    assert_false(ends_after(TRIGGER_LOCATE, TC_EUNAVAILABLE, last));
+    assert_false(ends_after(TRIGGER_READ, TC_ESTALE, last));
+    assert_true(ends_after(TRIGGER_LOCATE, TC_ESTALE, last));
+    assert_true(ends_after(TRIGGER_READ, TC_ENOTFOUND, last));
+    assert_true(ends_after(TRIGGER_READ, TC_EUNAVAILABLE, dropped));
+}
+
 int main(int argc, char **argv) {
     const struct CMUnitTest tests[] = {cmocka_unit_test(guarantees_hold),
                                        cmocka_unit_test(a_shard_is_skipped_only_if_nothing_is_left),
+                                       cmocka_unit_test(a_failed_read_does_not_hide_a_final_gap),
                                        cmocka_unit_test(mutants_are_caught)};
     if (argc == 3) {
         first_seed = strtoull(argv[1], NULL, 10);
