@@ -41,7 +41,8 @@ static tc_err raise_floor(struct global_replica *r, const struct global_tally *t
     if (floor_ns <= r->progress->floor_ns || r->progress->hold != 0)
         return TC_OK;
     r->progress->floor_ns = floor_ns;
-    r->progress->waiting_since_ms = 0;
+    r->progress->waiting_since_ms =
+        r->progress->needs_floor ? global__wall_ms(r->task->service) : 0;
     return global__replica_save_progress(r);
 }
 
