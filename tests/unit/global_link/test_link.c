@@ -113,6 +113,21 @@ static void an_absent_peer_gets_only_probes(void **state) {
     assert_string_equal(global_link_health(link, &fx.arena)->problem, "");
 }
 
+static void the_backlog_is_not_zero_before_the_end_of_the_log(void **state) {
+    (void)state;
+    struct global_link *link = open_link(false, NULL);
+    Tercet__Pb__GroupReply *pages[] = {page_at(10), page_at(20), page_at(15), page_at(20)};
+    pages[0]->next = hash_key(5);
+    pages[2]->entries_behind = 5;
+    for (size_t i = 0; i < 4; i++) {
+        pass_time(100);
+        assert_int_equal(global_link_health(link, &fx.arena)->backlog, 1);
+        assert_int_equal(global_link_health(link, &fx.arena)->backlog_age_ms, 0);
+        assert_int_equal(respond(TC_OK, pages[i])->scan != NULL, i < 2);
+    }
+    assert_int_equal(global_link_health(link, &fx.arena)->backlog, 0);
+}
+
 static void find_groups(uint64_t count) {
     for (uint64_t found = 0; found < count || fx.group_calls != NULL;) {
         const Tercet__Pb__GroupRequest *request = fx.group_calls->group;
@@ -292,6 +307,7 @@ int main(void) {
         FIXTURE_TEST(the_end_of_a_recovered_log_gives_no_watermark),
         FIXTURE_TEST(a_large_entry_becomes_sorted_batches),
         FIXTURE_TEST(an_absent_peer_gets_only_probes),
+        FIXTURE_TEST(the_backlog_is_not_zero_before_the_end_of_the_log),
         FIXTURE_TEST(thousands_of_groups_stay_within_the_memory),
         FIXTURE_TEST(an_absent_peer_gives_up_memory_beyond_its_share),
         FIXTURE_TEST(a_failed_group_does_not_hide_the_later_ones),

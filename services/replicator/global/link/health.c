@@ -137,16 +137,21 @@ Tercet__Pb__LinkHealth *global_link_health(const struct global_link *link, struc
     Tercet__Pb__LinkHealth *h = proto_arena_new(arena, &tercet__pb__link_health__descriptor);
     const int64_t now_ms = (int64_t)link__now_ms(link->links);
     uint64_t failures = link->probes;
+    bool behind = false;
     for (struct tc_list *n = link->cursors.next; n != &link->cursors; n = n->next) {
         const struct link_cursor *c = TC_CONTAINER(n, struct link_cursor, node);
         add_backlog(h, c, c->unread, now_ms - c->unread_since_ms);
         failures = max_u64(failures, c->failures);
+        behind = behind || (!c->caught_up && !link__cursor_fills(c));
         for (struct tc_list *m = c->batches.next; m != &c->batches; m = m->next) {
             const struct link_batch *b = TC_CONTAINER(m, struct link_batch, node);
             add_backlog(h, c, b->count, now_ms - b->written_ms);
             failures = max_u64(failures, b->failures);
         }
     }
+    /* A page without rows says nothing certain about the rest of the range or of the log. */
+    if (behind && h->backlog == 0)
+        h->backlog = 1;
     h->region = proto_arena_text(arena, tc_slice_str(link->plan.region));
     h->latency_ms = link->latency_ms;
     h->filling = link->fill_cursors > 0;
