@@ -24,7 +24,7 @@ static tc_err continue_alone(struct global_replica *r) {
     if (g->incomplete)
         return GLOBAL_FAIL(r->task, TC_ENOTFOUND,
                            "the replica lost the other regions before it had all items; delete the "
-                           "table, or run `tercet region detach %s` to keep what it has",
+                           "table, or run `tercet region detach %s --force` to keep what it has",
                            r->name);
     return g->stage == GLOBAL_STAGE(FILLING) && !g->has_served ? global__replica_delete(r)
                                                                : begin_dissolving(r);
