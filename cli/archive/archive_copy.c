@@ -62,7 +62,7 @@ static bool open_archives(struct job *j, const char *source_url, const char *tar
     if (err != TC_OK)
         fprintf(stderr, "tercet archive: cannot read %s: %s\n", source_url,
                 objstore_error_text(c->source, err));
-    c->is_encrypted = objstore_keys_has_ring(j->source.keys);
+    c->source_keys = j->source.keys;
     return err == TC_OK && open_archive(&j->target, &c->target);
 }
 

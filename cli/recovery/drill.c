@@ -9,7 +9,6 @@
 #include "cli/transfer/interrupt.h"
 #include "cluster/admin/clock.h"
 #include "drill_cluster.h"
-#include "objstore/encrypted/manage.h"
 #include "print_message.h"
 #include "restore/copy/copy.h"
 #include "restore/recovery/restore_undo.h"
@@ -94,7 +93,7 @@ static bool run_copy(struct drill *d, const struct offline_node *from, struct of
     d->copy = (struct archive_copy){.source = from->archive,
                                     .target = to->archive,
                                     .run_id = offline_node_random(NULL),
-                                    .is_encrypted = objstore_keys_has_ring(from->access.keys),
+                                    .source_keys = from->access.keys,
                                     .scratch_fs = &to->fs.fs,
                                     .scratch_dir = d->scratch.data,
                                     .progress = print_progress,

@@ -88,7 +88,7 @@ static tc_err check_source(struct jobs *j, struct archive_copy *run) {
         tc_buf_printf(&run->why, "cannot read the archive: %s", objstore_error_text(j->store, err));
         return err;
     }
-    run->is_encrypted = objstore_keys_has_ring(j->config.options->archive->keys);
+    run->source_keys = j->config.options->archive->keys;
     scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
     err = scrub_owns_archive(&j->env, &j->nodes, &run->why);
     scrub_nodes_deinit(&j->nodes);

@@ -68,6 +68,19 @@ static tc_err reject_unfinished_undo(void *user, const char *key, uint64_t size_
     return TC_ESTALE;
 }
 
+bool copy__source_has_ring(const struct archive_copy *c) {
+    return c->source_keys && objstore_keys_has_ring(c->source_keys);
+}
+
+/* A process holds the ring before it decrypts its first object, and never drops it. */
+tc_err copy__check_encryption(struct archive_copy *c) {
+    if (c->is_encrypted || !copy__source_has_ring(c))
+        return TC_OK;
+    return copy__fail(c, TC_EEXISTS,
+                      "the archive was encrypted during this copy; when `tercet encryption enable` "
+                      "has finished, start a new one in an empty location, or repeat the drill");
+}
+
 static tc_err claim_target(struct copy_pass *p) {
     struct archive_copy *c = p->copy;
     struct archive_timeline timeline = {0};
@@ -77,6 +90,7 @@ static tc_err claim_target(struct copy_pass *p) {
         copy__check(c, c->source,
                     objstore_walk(c->source, PINS_UNDO_RUNNING_PREFIX, reject_unfinished_undo, c)));
     TC_TRY(copy__check(c, c->source, archive_timeline_check(c->source, &timeline, &changed)));
+    TC_TRY(copy__check_encryption(c));
     (void)snprintf(origin.key, sizeof origin.key, ORIGIN_PREFIX "%016" PRIx64, timeline.hash);
     TC_TRY(objstore_walk(c->target, ARCHIVE_TIMELINE_KEY, reject_timeline, c));
     TC_TRY(objstore_walk(c->target, ORIGIN_PREFIX, compare_origin, &origin));

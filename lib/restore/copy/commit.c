@@ -100,6 +100,7 @@ tc_err copy__begin(struct copy_pass *p) {
 
 tc_err copy__stage(struct copy_pass *p, const char *key) {
     char staged_key[KEY_BYTES];
+    TC_TRY(copy__check_encryption(p->copy));
     (void)snprintf(staged_key, sizeof staged_key, STAGED_PREFIX "%s/%s", p->id, key);
     return objstore_put(p->copy->target, staged_key, tc_buf_slice(&p->object));
 }

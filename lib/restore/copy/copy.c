@@ -129,6 +129,7 @@ static void pass_deinit(struct copy_pass *p) {
 
 tc_err archive_copy_run(struct archive_copy *c) {
     bool has_committed = false;
+    c->is_encrypted = copy__source_has_ring(c);
     for (uint64_t pass = 1; pass <= PASSES_MAX; pass++) {
         struct copy_pass p = {.copy = c};
         (void)snprintf(p.id, sizeof p.id, "%016" PRIx64, c->run_id + pass);

@@ -13,12 +13,14 @@
 
 #include "objstore/objstore.h"
 
+struct objstore_keys;
+
 /* The caller zeroes the struct and sets the fields up to `user`. */
 struct archive_copy {
     struct objstore *source;
+    struct objstore_keys *source_keys; /* those of `source`; NULL if it cannot decrypt */
     struct objstore *target;
     uint64_t run_id;   /* random */
-    bool is_encrypted; /* the source has a key ring, which the target then shares */
     bool verifies;     /* read the objects that the target already has, and replace damaged ones */
     bool prunes;       /* delete the objects that the source no longer needs */
     bool allows_partial; /* move to the new restore point although older history has defects */
@@ -32,6 +34,7 @@ struct archive_copy {
     void (*progress)(void *user, uint64_t done, uint64_t total);
     void *user;
 
+    bool is_encrypted; /* the source had a key ring at the start, which the target then shares */
     uint64_t point_ms; /* the restore point that was copied */
     uint64_t objects;  /* that were written */
     uint64_t bytes;
@@ -41,7 +44,8 @@ struct archive_copy {
     struct tc_buf why;     /* the cause of a failure */
 };
 
-/* Errors   TC_EEXISTS    the target is neither empty nor an older copy of this source
+/* Errors   TC_EEXISTS    the target is neither empty nor an older copy of this source, or it
+ *                        is plain and the source was encrypted during the run
  *          TC_ENOTFOUND  the source has no restore point
  *          TC_ECORRUPT   the source has defects
  *          TC_EBUSY      another run has taken over the target

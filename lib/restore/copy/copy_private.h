@@ -78,6 +78,10 @@ TC_MUST_USE tc_err copy__open_view(struct copy_view *v, struct objstore *o,
 
 /* ---- claim.c */
 
+bool copy__source_has_ring(const struct archive_copy *c);
+/* Call this between reading from the source and writing the result to the target.
+ *   Errors   TC_EEXISTS  the target is plain, but what was read may have been decrypted */
+TC_MUST_USE tc_err copy__check_encryption(struct archive_copy *c);
 /* Mark an empty target as a copy of the source, and give it the source's key ring.
  *   Errors   TC_EEXISTS  it is something else */
 TC_MUST_USE tc_err copy__claim(struct copy_pass *p);

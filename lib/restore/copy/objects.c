@@ -83,6 +83,7 @@ static tc_err count_written(struct copy_pass *p, const char *key, tc_err err) {
 }
 
 tc_err copy__store(struct copy_pass *p, const char *key) {
+    TC_TRY(copy__check_encryption(p->copy));
     return count_written(p, key, copy__overwrite(p->copy->target, key, tc_buf_slice(&p->object)));
 }
 

@@ -1,1 +1,1 @@
-tc_test(scrubber_archive_copy LINK restore_copy env_sim)
+tc_test(scrubber_archive_copy LINK restore_copy objstore_encrypted env_sim)

@@ -3,6 +3,7 @@
 #include "engine/archive/manifest.h"
 #include "engine/archive/timeline.h"
 #include "env/sim/sim.h"
+#include "objstore/encrypted/manage.h"
 #include "restore/copy/copy.h"
 #include "restore/restore_points/restore_points.h"
 
@@ -375,12 +376,47 @@ static void a_removed_group_need_not_be_archived(void **state) {
     assert_int_equal(restorable_round(), 3);
 }
 
+static void skip_pause(void *user, uint32_t ms) {
+    (void)user, (void)ms;
+}
+
+static uint64_t reads_until_encryption, plain_objects;
+
+static bool encrypt_source_when_due(void *user) {
+    const struct archive_copy *c = user;
+    if (--reads_until_encryption != 0)
+        return true;
+    plain_objects = c->objects;
+    OK(objstore_encryption_enable(source.store));
+    OK(objstore_encryption_migrate(source.store, &(struct objstore_migration){.pause = skip_pause}));
+    return true;
+}
+
+static void nothing_decrypted_is_stored_in_plain(void **state) {
+    struct sim_clock clock;
+    sim_clock_init(&clock, 1, 1);
+    for (uint64_t step = 1; plain_objects < 2 * GROUPS; step++) {
+        struct objstore_keys *keys = objstore_keys_new(crypto_root_development(), crypto_random_system(), &clock.clock);
+        struct archive_copy c = {.source_keys = keys, .may_continue = encrypt_source_when_due, .user = &c};
+        open_both(state);
+        source.store = objstore_encrypted_new(source.store, keys);
+        reads_until_encryption = step;
+        const tc_err err = run(&c);
+        assert_int_equal(c.objects, plain_objects);
+        assert_true(err == TC_EEXISTS || plain_objects == 2 * GROUPS);
+        assert_int_equal(restorable_round(), err == TC_OK ? 2 : 1);
+        close_both(state);
+        objstore_keys_free(keys);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, close_both)
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_failure_at_any_step_leaves_one_of_the_two_points),
         cmocka_unit_test(a_paused_run_does_not_undo_a_newer_one),
+        cmocka_unit_test(nothing_decrypted_is_stored_in_plain),
         TEST(only_new_objects_are_copied),
         TEST(a_missing_object_leaves_the_previous_point),
         TEST(a_missing_manifest_leaves_the_previous_point),
