@@ -247,8 +247,8 @@ bool encryption_rewrap(const struct encryption_change *c) {
     printable_fprintf(stdout, "Every key ring is wrapped by %s.\n", encryption_root_key(&s->state));
     printf("Remove any other key from --root-key and restart the daemons. You may then destroy "
            "that key,\n"
-           "unless you keep earlier copies of the disks or of the archive, or another region uses "
-           "it.\n");
+           "unless you keep earlier copies of the disks or of the archive, another region uses it,\n"
+           "or you may still undo an earlier restore with `tercet restore --undo`.\n");
     return true;
 }
 
