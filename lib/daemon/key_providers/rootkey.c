@@ -81,6 +81,20 @@ tc_err rootkey_open(const char *urls, struct crypto_root **ret_root, struct tc_b
     return TC_OK;
 }
 
+struct crypto_root_key *rootkey_reopen(const char *urls, size_t index, struct tc_buf *ret_why) {
+    struct tc_slice list = tc_slice_str(urls);
+    struct rootkey_url url;
+    for (size_t i = 0; i <= index; i++)
+        if (!rootkey_url_next(&list, &url, ret_why))
+            return NULL;
+    struct crypto_root_key *key = rootkey_open_key(&url, ret_why);
+    if (key && index == 0 && !can_add(/* root= */ NULL, key, ret_why)) {
+        key->free(key);
+        return NULL;
+    }
+    return key;
+}
+
 tc_err rootkey_probe(const struct crypto_root_key *key, struct tc_buf *sample,
                      struct tc_buf *ret_why) {
     static const struct crypto_key plain = {"a probe, and not a secret"};

@@ -22,16 +22,15 @@ static struct daemon_metric *gauge_of(const struct daemon_root_key *k, size_t in
 
 /* Open the key again, as a restart would, to notice a key file that was removed or replaced. */
 static bool probe_key(struct daemon_root_key *k, size_t index, struct tc_buf *ret_why) {
-    struct crypto_root *reopened = NULL;
-    if (rootkey_open(k->options.root_key, &reopened, ret_why) != TC_OK)
+    struct crypto_root_key *key = rootkey_reopen(k->options.root_key, index, ret_why);
+    if (key == NULL)
         return false;
-    const struct crypto_root_key *key = reopened->keys[index];
     bool usable = strcmp(key->name, k->root->keys[index]->name) == 0;
     if (usable)
         usable = rootkey_probe(key, &k->samples[index], ret_why) == TC_OK;
     else
         tc_buf_printf(ret_why, "its file now holds another key, %s", key->name);
-    crypto_root_free(reopened);
+    key->free(key);
     return usable;
 }
 

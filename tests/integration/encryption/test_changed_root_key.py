@@ -1,5 +1,6 @@
 """After a rolling change of the root key, the new key alone recovers everything. Each test continues from the previous one."""
 import datetime
+import os
 import shutil
 import types
 
@@ -24,7 +25,7 @@ def keys(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def cluster(request, keys):
-    yield from start(request, "--root-key", keys.old, env=EAGER)
+    yield from start(request, "--root-key", keys.old, env={**EAGER, "TERCET_ROOT_KEY_PROBE_MS": "1000"})
 
 
 def restart_by_zone(cluster, urls):
@@ -57,6 +58,21 @@ def test_a_rolling_change(cluster, keys, db):
     keys.load.verify(db)
     assert "needs no reset" in run(cluster, "reset-secrets", "--force", code=1)
     wait_for_restore_point(cluster.data / "archive")
+
+
+def test_an_unreadable_file_affects_only_its_key(cluster, keys):
+    def is_failing(role):
+        return any(value for name, value in cluster.metrics("storage-a").items()
+                   if name.startswith("tercet_root_key_failing{") and f'role="{role}"' in name)
+
+    path = keys.old.removeprefix("file:")
+    os.rename(path, f"{path}.away")
+    try:
+        wait_for("the old key to fail", 90, lambda: is_failing("previous"))
+        assert not is_failing("primary")
+    finally:
+        os.rename(f"{path}.away", path)
+    wait_for("the old key to be usable", 30, lambda: not is_failing("previous"))
 
 
 def test_recover_into(cluster, keys, db):
