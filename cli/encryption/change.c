@@ -245,10 +245,11 @@ bool encryption_rewrap(const struct encryption_change *c) {
         !wait_until_done(c, ENCRYPTION_STORE_KEYS | ENCRYPTION_SHARED_KEYS))
         return false;
     printable_fprintf(stdout, "Every key ring is wrapped by %s.\n", encryption_root_key(&s->state));
-    printf("Remove any other key from --root-key and restart the daemons. You may then destroy "
-           "that key,\n"
-           "unless you keep earlier copies of the disks or of the archive, another region uses it,\n"
-           "or you may still undo an earlier restore with `tercet restore --undo`.\n");
+    printf(
+        "Remove any other key from --root-key and restart the daemons. You may then destroy "
+        "that key,\n"
+        "unless you keep earlier copies of the disks or of the archive, another region uses it,\n"
+        "or you may still undo an earlier restore with `tercet restore --undo`.\n");
     return true;
 }
 

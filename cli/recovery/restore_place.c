@@ -229,7 +229,8 @@ static bool read_config(const char *config, struct restore_place *ret) {
 }
 
 static void warn_ignored(const char *option, const char *config) {
-    fprintf(stderr, "tercet restore: warning: %s is ignored, because %s configures the node\n", option, config);
+    fprintf(stderr, "tercet restore: warning: %s is ignored, because %s configures the node\n",
+            option, config);
 }
 
 static bool find_machine(const char *config, const struct restore_place_options *o,

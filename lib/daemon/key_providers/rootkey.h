@@ -27,7 +27,8 @@ TC_MUST_USE tc_err rootkey_open(const char *urls, struct crypto_root **ret_root,
 /* Open a single key. Returns NULL on failure. */
 struct crypto_root_key *rootkey_open_key(const struct rootkey_url *url, struct tc_buf *ret_why);
 
-/* Open only the key at `index` of a list that rootkey_open has accepted. Returns NULL on failure. */
+/* Open only the key at `index` of a list that rootkey_open has accepted. Returns NULL on failure.
+ */
 struct crypto_root_key *rootkey_reopen(const char *urls, size_t index, struct tc_buf *ret_why);
 
 /* Check that the key can wrap and unwrap. `sample` is empty at first, and carries a wrapped value

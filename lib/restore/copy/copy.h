@@ -20,9 +20,9 @@ struct archive_copy {
     struct objstore *source;
     struct objstore_keys *source_keys; /* those of `source`; NULL if it cannot decrypt */
     struct objstore *target;
-    uint64_t run_id;   /* random */
-    bool verifies;     /* read the objects that the target already has, and replace damaged ones */
-    bool prunes;       /* delete the objects that the source no longer needs */
+    uint64_t run_id; /* random */
+    bool verifies;   /* read the objects that the target already has, and replace damaged ones */
+    bool prunes;     /* delete the objects that the source no longer needs */
     bool allows_partial; /* move to the new restore point although older history has defects */
     /* For the scratch file of a large catalog. If scratch_fs is NULL, the catalog is not read, and
      * a backup whose plan is lost goes unnoticed. */

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 
 #define TIMELINE_SLOT UINT64_MAX /* like POINT_SLOT, for the hash of the timeline */
-#define NO_POINT "this history has no restore point\n" /* in POINT_SLOT */
+#define NO_POINT      "this history has no restore point\n" /* in POINT_SLOT */
 
 enum {
     KEY_BYTES = OBJSTORE_KEY_BYTES_MAX + 1,

@@ -55,9 +55,11 @@ tc_err __wrap_rootkey_open(const char *urls, struct crypto_root **ret_root,
     return TC_OK;
 }
 
-struct crypto_root_key *__wrap_rootkey_reopen(const char *urls, size_t index, struct tc_buf *ret_why);
+struct crypto_root_key *__wrap_rootkey_reopen(const char *urls, size_t index,
+                                              struct tc_buf *ret_why);
 
-struct crypto_root_key *__wrap_rootkey_reopen(const char *urls, size_t index, struct tc_buf *ret_why) {
+struct crypto_root_key *__wrap_rootkey_reopen(const char *urls, size_t index,
+                                              struct tc_buf *ret_why) {
     struct crypto_root *root = NULL;
     if (__wrap_rootkey_open(urls, &root, ret_why) != TC_OK)
         return NULL;

@@ -383,9 +383,8 @@ static void test_records(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_times),
-                                       cmocka_unit_test(test_archive_is_rewound),
-                                       cmocka_unit_test(test_undo_without_a_restore_point),
-cmocka_unit_test(test_records)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_times), cmocka_unit_test(test_archive_is_rewound),
+        cmocka_unit_test(test_undo_without_a_restore_point), cmocka_unit_test(test_records)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

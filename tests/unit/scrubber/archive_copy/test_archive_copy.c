@@ -388,7 +388,8 @@ static bool encrypt_source_when_due(void *user) {
         return true;
     plain_objects = c->objects;
     OK(objstore_encryption_enable(source.store));
-    OK(objstore_encryption_migrate(source.store, &(struct objstore_migration){.pause = skip_pause}));
+    OK(objstore_encryption_migrate(source.store,
+                                   &(struct objstore_migration){.pause = skip_pause}));
     return true;
 }
 
@@ -396,8 +397,10 @@ static void nothing_decrypted_is_stored_in_plain(void **state) {
     struct sim_clock clock;
     sim_clock_init(&clock, 1, 1);
     for (uint64_t step = 1; plain_objects < 2 * GROUPS; step++) {
-        struct objstore_keys *keys = objstore_keys_new(crypto_root_development(), crypto_random_system(), &clock.clock);
-        struct archive_copy c = {.source_keys = keys, .may_continue = encrypt_source_when_due, .user = &c};
+        struct objstore_keys *keys =
+            objstore_keys_new(crypto_root_development(), crypto_random_system(), &clock.clock);
+        struct archive_copy c = {
+            .source_keys = keys, .may_continue = encrypt_source_when_due, .user = &c};
         open_both(state);
         source.store = objstore_encrypted_new(source.store, keys);
         reads_until_encryption = step;
