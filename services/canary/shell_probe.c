@@ -82,9 +82,12 @@ static void create_table(struct probe *p) {
                   "\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":\"S\"}],"
                   "\"KeySchema\":[{\"AttributeName\":\"pk\",\"KeyType\":\"HASH\"}]}");
     struct request_result r = request_send(p, "CreateTable");
-    DAEMON_INFO(p->config.log, "table %s: router=%s table=%s outcome=%s",
-                r.outcome[0] ? "not created" : "created", p->config.router, p->table,
-                r.outcome[0] ? r.outcome : "ok");
+    if (r.outcome[0])
+        DAEMON_INFO(p->config.log, "table not created: router=%s table=%s outcome=%s",
+                    p->config.router, p->table, r.outcome);
+    else
+        DAEMON_INFO(p->config.log, "table created: router=%s table=%s outcome=ok", p->config.router,
+                    p->table);
     p->table_grace_ns = daemon_now_ns() + TABLE_GRACE_MS * UINT64_C(1000000);
 }
 
