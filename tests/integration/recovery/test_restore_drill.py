@@ -73,7 +73,8 @@ def test_nothing_is_written_and_no_recorded_address_is_contacted(original, drill
         monkeypatch.setattr(mock.store.plan, "choose", lambda kind: requests.add(kind) or "")
         config = tmp_path / "tercet.conf"
         config.write_text(f"storage = 127.0.0.1:{ports[2]}\narchive = {mock.url}\nroot-key = development\n[storage]\nnode = storage-a\n")
-        original.tercet(*drill, "--config", config)
+        assert "only one of" in original.tercet(*drill, "--config", config, check=False).stderr
+        original.tercet(*(word for word in drill if word not in ("--data", original.data)), "--config", config)
         assert {"G"} <= requests <= set("LGH")
         assert select.select(listeners, [], [], 0)[0] == []
 
