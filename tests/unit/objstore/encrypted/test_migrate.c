@@ -45,8 +45,9 @@ static void test_every_documented_prefix(void **state) {
     char line[512], prefix[32], key[64];
     unsigned count = 0;
     while (fgets(line, sizeof line, page) && strncmp(line, "## ", 3) != 0) {
-        if (sscanf(line, "| `%31[a-z-]", prefix) != 1 || strcmp(prefix, "keys") == 0)
-            continue;
+        if (sscanf(line, "| `%31[a-z-]", prefix) != 1 || strcmp(prefix, "keys") == 0 ||
+            strcmp(prefix, "probe") == 0)
+            continue; /* key rings and probes hold no data */
         snprintf(key, sizeof key, "%s/object", prefix);
         begin_plain(++count);
         OK(put_text(world.raw, key, TEXT));
