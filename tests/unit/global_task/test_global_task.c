@@ -92,6 +92,13 @@ static void the_floor_ages_while_marks_fail(void **state) {
         assert_int_equal(p.floor_ns, 50);
         assert_int_equal(p.waiting_since_ms, 1000);
     }
+    /* No sweep has shown yet that a floor is needed. */
+    p.needs_floor = false;
+    p.waiting_since_ms = 0;
+    for (; now_ms <= 6000; now_ms += 1000) {
+        assert_int_equal(global__advance_floor(&r, table), TC_EUNAVAILABLE);
+        assert_int_equal(p.waiting_since_ms, 4000);
+    }
     global__table_free(table);
     tc_map_deinit(&service.tables);
     tc_arena_deinit(&t.arena);

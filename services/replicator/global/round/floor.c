@@ -94,6 +94,9 @@ tc_err global__advance_floor(struct global_replica *r, struct global_table *tabl
     struct global_sweep sweep;
     expire_hold(table, p);
     TC_TRY(raise_floor(r, &tally));
+    /* Only a successful sweep shows that no floor is needed. */
+    if (p->waiting_since_ms == 0)
+        p->waiting_since_ms = global__wall_ms(s);
     if (tally.watermark_ns != 0 && (first || due)) {
         TC_TRY(mark_groups(r, &tally, stalled, &sweep));
         table->next_mark_ms = global__mono_ms(s) + s->options.floor_interval_ms / 2;
@@ -107,7 +110,5 @@ tc_err global__advance_floor(struct global_replica *r, struct global_table *tabl
     p->needs_floor = sweep.needs_floor;
     if (!p->needs_floor)
         p->waiting_since_ms = 0;
-    else if (p->waiting_since_ms == 0)
-        p->waiting_since_ms = global__wall_ms(s);
     return TC_OK;
 }
