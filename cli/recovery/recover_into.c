@@ -5,6 +5,7 @@
 #include "cli/common/root_key.h"
 #include "cli/local/layout.h"
 #include "cli/local/process.h"
+#include "cluster/admin/directory.h"
 #include "engine/archive/tails.h"
 #include "env/fs.h"
 #include "recover_transactions.h"
@@ -131,9 +132,8 @@ static int find_local(struct restore *r) {
     return 0;
 }
 
-/* A new disk has "lost+found". */
 static void count_name(void *user, const char *name) {
-    *(size_t *)user += strcmp(name, "lost+found") != 0;
+    *(size_t *)user += !directory_is_lost_and_found(name);
 }
 
 static int open_store(struct restore *r) {

@@ -7,6 +7,7 @@
 #include "cli/local/local_lock.h"
 #include "cli/local/local_root_key.h"
 #include "cluster/admin/cluster.h"
+#include "cluster/admin/directory.h"
 #include "daemon/daemon.h"
 #include "engine/store/store_import.h"
 #include "env/posix/posix.h"
@@ -30,10 +31,9 @@ struct content {
     bool unfinished; /* an interrupted restore has left its state */
 };
 
-/* A new disk has "lost+found". */
 static void count_entry(void *user, const char *name) {
     struct content *c = user;
-    c->count += strcmp(name, "lost+found") != 0;
+    c->count += !directory_is_lost_and_found(name);
     c->unfinished |= strcmp(name, STORE_IMPORT_DIRECTORY) == 0;
 }
 

@@ -33,3 +33,7 @@ void directory_remove_tree(const char *path) {
     if (pid > 0)
         (void)waitpid(pid, NULL, 0);
 }
+
+bool directory_is_lost_and_found(const char *name) {
+    return strcmp(name, "lost+found") == 0;
+}

@@ -12,5 +12,7 @@ enum {
 bool directory_create_all(const char *path);
 /* Like rm -rf. Failures are ignored. */
 void directory_remove_tree(const char *path);
+/* Return true for the entry that even a new disk has. It is not data, and must be kept. */
+bool directory_is_lost_and_found(const char *name);
 
 #endif

@@ -111,7 +111,7 @@ static void clear_directory(const struct restore_state *s, const char *directory
     for (struct dirent *e = d ? readdir(d) : NULL; e; e = readdir(d)) {
         (void)snprintf(path, sizeof path, "%s/%s", directory, e->d_name);
         if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
-            strcmp(e->d_name, "lost+found") != 0 && strcmp(path, s->dir) != 0)
+            !directory_is_lost_and_found(e->d_name) && strcmp(path, s->dir) != 0)
             directory_remove_tree(path);
     }
     if (d)
