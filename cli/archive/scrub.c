@@ -184,14 +184,20 @@ static size_t report_missing(struct cluster *c) {
         return 0;
     }
     size_t first_count = 0, second_count = 0;
-    const bool has_first = find_missing(c, &first, &first_count);
-    if ((!has_first || first_count > 0) && !find_missing(c, &second, &second_count)) {
+    bool is_known = find_missing(c, &first, &first_count);
+    if (!is_known) {
+        free(first);
+        is_known = find_missing(c, &first, &first_count);
+    }
+    if (first_count > 0)
+        is_known &= find_missing(c, &second, &second_count);
+    if (!is_known) {
         fprintf(stderr, "tercet: cannot check for groups that have lost all replicas, because the "
-                        "catalog does not respond; see `tercet status`\n");
+                        "catalog cannot be read; see `tercet status`\n");
         reported++;
     }
     for (size_t i = 0; i < second_count; i++) {
-        bool twice = !has_first;
+        bool twice = false;
         for (size_t k = 0; k < first_count && !twice; k++)
             twice = first[k] == second[i];
         if (twice)

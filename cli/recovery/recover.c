@@ -60,18 +60,25 @@ static bool refresh_gone(struct recover_job *j) {
     return is_known;
 }
 
-/* Returns true if the catalog can be read, and some node has each group that it names. */
-static bool check_gone(struct recover_job *j) {
+/* Replaces the reports that j->recovery.groups points into. */
+static bool wait_for_catalog(struct recover_job *j) {
     const uint64_t until_ms = admin_now_ms() + CATALOG_PATIENCE_MS;
     while (!refresh_gone(j)) {
         if (admin_now_ms() >= until_ms) {
             recovery_error(&reporter,
                            "cannot check for groups that have lost all replicas, because the "
-                           "catalog does not respond; run this command again");
+                           "catalog cannot be read; run this command again");
             return false;
         }
         admin_sleep_ms(CATALOG_PAUSE_MS);
     }
+    return true;
+}
+
+/* Returns true if the catalog can be read, and some node has each group that it names. */
+static bool check_gone(struct recover_job *j) {
+    if (!wait_for_catalog(j))
+        return false;
     if (j->gone_count > 0 && j->json)
         fprintf(stderr, "tercet recover: %zu groups have no replica; `tercet recover` lists them\n",
                 j->gone_count);
@@ -265,6 +272,12 @@ static int accept_rollback(struct recover_job *j, const char *name) {
     return update_catalog_after_rollback(j, fenced);
 }
 
+/* An interrupted --apply may have recovered the system group, and not yet skipped its ids. */
+static bool finish_earlier_apply(const struct recovery *r) {
+    return options.apply == NULL || groups_find(&r->groups, SYSTEM_GID) == NULL ||
+           recover_skip_ids(r->cluster, &r->groups, &reporter) != 0;
+}
+
 static int plan_and_apply(struct recover_job *j) {
     if (cluster_request_reports(j->recovery.cluster) == 0) {
         fprintf(stderr, "tercet recover: no storage node responds; start the nodes whose disks "
@@ -287,8 +300,12 @@ static int plan_and_apply(struct recover_job *j) {
     if (!recover_plan_make(j->recovery.cluster, &j->recovery.groups, &j->recovery.options,
                            &j->recovery.plan))
         return 2;
-    if (j->recovery.plan.count == 0 && j->gone_count == 0)
-        return check_if_pending(j) == 0 && (is_listed || check_gone(j)) ? 0 : 1;
+    if (j->recovery.plan.count == 0) {
+        const bool ids_are_safe = finish_earlier_apply(&j->recovery);
+        const bool is_known = is_listed || wait_for_catalog(j);
+        if (j->gone_count == 0)
+            return check_if_pending(j) == 0 && ids_are_safe && is_known ? 0 : 1;
+    }
     bool as_planned = options.apply && strtoull(options.apply, NULL, 16) == j->recovery.plan.id;
     if (j->json)
         recover_print_json(j);

@@ -20,8 +20,10 @@ static void add_groups(Tercet__Pb__TableStatus status, const uint64_t *group_ids
 static void add_table(struct tc_slice data, struct recover_listing *out) {
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-    if (d == NULL)
+    if (d == NULL) {
+        out->is_unknown = true;
         return;
+    }
     add_groups(d->status, d->group_ids, d->n_group_ids, out);
     for (size_t i = 0; i < d->n_indexes; i++)
         add_groups(is_serving(d->status) ? d->indexes[i]->status : d->status,

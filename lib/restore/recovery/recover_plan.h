@@ -46,7 +46,7 @@ struct recover_plan {
 struct recover_listing {
     struct tc_buf active;
     struct tc_buf creating;
-    bool is_unknown; /* the catalog could not be read */
+    bool is_unknown; /* the catalog, or a table record in it, could not be read */
 };
 
 /* Make a recovery plan. If a name in o->lost is unknown, or refers to a node or disk that is not
@@ -59,7 +59,7 @@ void recover_list_groups(struct cluster *c, const struct groups *g, struct recov
 void recover_listing_deinit(struct recover_listing *l);
 /* List the groups that are in the catalog but have no replica on any reporting storage node, and
  * count them. If the system group is missing, it is the only group listed, because it
- * holds the catalog. Returns false if the catalog cannot be read. The caller always frees
+ * holds the catalog. Returns false if it cannot be read in full. The caller always frees
  * *ret_group_ids. */
 TC_MUST_USE bool recover_find_missing(struct cluster *c, const struct groups *g,
                                       uint64_t **ret_group_ids, size_t *ret_count);

@@ -152,6 +152,17 @@ def test_keeping_the_other_side_skips_ids(archiving):
     assert "ids continue at" in archiving.tercet("recover", "--skip-ids", "--data", archiving.data).stdout
 
 
+def test_a_repeated_apply_skips_ids_when_no_group_is_left(archiving):
+    def recover(*options):
+        return json.loads(archiving.tercet("recover", *options, "--json", "--data", archiving.data).stdout)
+
+    began, skipped = int(time.time()), 1 << 20
+    first = recover("--skip-ids")["next_id"]
+    assert recover("--apply", "00000000")["groups"] == []
+    distance = recover("--skip-ids")["next_id"] - first
+    assert distance >= 2 * min(skipped + now % skipped for now in range(began, int(time.time()) + 1))
+
+
 @pytest.mark.parametrize("other_writes", [3, 60], ids=["shorter archive", "longer archive"])
 def test_the_archive_does_not_replace_the_side_that_is_kept(archiving, other_writes):
     def replicas(node, table):

@@ -168,9 +168,12 @@ static void a_quorum_of_log_replicas_must_be_restored(void **state) {
     expect_plan(/* c_responds= */ true, "no intact replica is left", 1);
 }
 
+static struct system_record *only_table; /* NULL: the catalog does not respond */
+
 tc_err __wrap_records_open(struct records *r, struct cluster *c, const struct groups *g) {
-    (void)r, (void)c, (void)g;
-    return TC_ETIMEOUT;
+    (void)c, (void)g;
+    r->tables = (struct catalog_records){.at = only_table, .count = only_table != NULL};
+    return only_table ? TC_OK : TC_ETIMEOUT;
 }
 
 static void an_unreadable_catalog_does_not_show_that_no_group_is_missing(void **state) {
@@ -180,6 +183,10 @@ static void an_unreadable_catalog_does_not_show_that_no_group_is_missing(void **
     size_t count = 0;
     assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count));
     free(ids);
+    only_table = &(struct system_record){.data = TC_SLICE_LIT("\xff")};
+    assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count));
+    free(ids);
+    only_table = NULL;
 }
 
 int main(void) {
