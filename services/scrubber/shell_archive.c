@@ -57,7 +57,7 @@ static bool check_read(struct work *w, tc_err err) {
 }
 
 static bool read_records(struct work *w) {
-    return check_read(w, records_read(&w->records, &w->stores));
+    return check_read(w, records_read(&w->records, &w->catalog));
 }
 
 /* Until the operator raises the format level, an archiver of the previous release may be running.
@@ -111,7 +111,7 @@ static void compute_retention(struct work *w, uint64_t group_id, uint64_t table_
 static bool get_group_retention(void *user, uint64_t group_id, uint64_t table_id,
                                 struct scrub_retention *ret_retention) {
     struct work *w = user;
-    if (records_renew(&w->records, &w->stores, records_age_max_ms(w)) != TC_OK ||
+    if (records_renew(&w->records, &w->catalog, records_age_max_ms(w)) != TC_OK ||
         !retention_has_table(&w->records.retention, table_id))
         return false;
     compute_retention(w, group_id, table_id, ret_retention);
@@ -175,7 +175,7 @@ static void sweep_groups(struct work *w, struct scrub_nodes *nodes,
     uint64_t now_ns = daemon_now_ns();
     const struct scrubber_options *o = w->config.options;
     bool due = w->swept_ns == 0 || now_ns - w->swept_ns >= o->idle_interval_ms * 1000000;
-    if (!due || !check_read(w, records_groups(&w->stores, &rules.groups)))
+    if (!due || !check_read(w, records_groups(&w->catalog, &rules.groups)))
         return;
     const struct scrub_ended_rules r = {.in_catalog = in_catalog,
                                         .retention = get_ended_retention,
@@ -225,7 +225,7 @@ void archive_sweep(struct work *w, struct scrub_nodes *nodes, const struct work_
     }
     if (w->env.retention == NULL || !w->system_is_clean || !w->owns_archive)
         return;
-    Tercet__Pb__Directory *directory = records_directory(&w->stores);
+    Tercet__Pb__Directory *directory = records_directory(&w->catalog);
     if (scrub_nodes_show_all_groups(nodes, directory)) {
         sweep_plans(w);
         sweep_groups(w, nodes, directory);

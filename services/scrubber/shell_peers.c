@@ -40,13 +40,11 @@ static uint64_t mono_ms(void *user) {
 static const Tercet__Pb__TableDescriptor *read_table(struct work *w, const char *name) {
     struct peers *p = &w->peers;
     struct system_record record;
-    struct catalog c;
-    if (catalog_init(&c, w->config.rpc, w->stores.addrs, w->stores.count) != TC_OK)
-        return NULL;
-    tc_err err = catalog_get(&c, SYSTEM_KIND_TABLE, tc_slice_str(name), &p->arena, &record);
+    tc_err err =
+        catalog_get(&w->catalog, SYSTEM_KIND_TABLE, tc_slice_str(name), &p->arena, &record);
     if (err == TC_OK)
-        err = catalog_replicators_find(&c, &p->arena, &p->replicators);
-    catalog_deinit(&c);
+        err = catalog_replicators_find(&w->catalog, &p->arena, &p->replicators);
+    catalog_disconnect(&w->catalog);
     if (err != TC_OK)
         return NULL;
     return proto_arena_unpack(&p->arena, &tercet__pb__table_descriptor__descriptor, record.data);

@@ -75,41 +75,36 @@ static tc_err read_plans(struct records *r) {
     return TC_OK;
 }
 
-tc_err records_read(struct records *r, const struct catalog_stores *stores) {
-    struct catalog c;
+tc_err records_read(struct records *r, struct catalog *c) {
     struct tc_arena arena;
     uint64_t now_ns = daemon_now_ns();
     retention_deinit(&r->retention);
     r->read_ns = 0;
-    TC_TRY(catalog_init(&c, stores->rpc, stores->addrs, stores->count));
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
-    tc_err err = read_level(r, &c, &arena);
+    tc_err err = read_level(r, c, &arena);
     if (err == TC_OK)
-        err = read_retention(r, &c, &arena);
+        err = read_retention(r, c, &arena);
     tc_arena_deinit(&arena);
-    catalog_deinit(&c);
+    catalog_disconnect(c);
     if (err == TC_OK)
         err = read_plans(r);
     r->read_ns = err == TC_OK ? now_ns : 0;
     return err;
 }
 
-tc_err records_renew(struct records *r, const struct catalog_stores *stores, uint64_t age_max_ms) {
+tc_err records_renew(struct records *r, struct catalog *c, uint64_t age_max_ms) {
     bool fresh = r->read_ns != 0 && daemon_now_ns() - r->read_ns < age_max_ms * UINT64_C(1000000);
-    return fresh ? TC_OK : records_read(r, stores);
+    return fresh ? TC_OK : records_read(r, c);
 }
 
-Tercet__Pb__Directory *records_directory(const struct catalog_stores *stores) {
-    struct catalog c;
+Tercet__Pb__Directory *records_directory(struct catalog *c) {
     struct tc_arena arena = {0};
     struct catalog_records all = {0};
     Tercet__Pb__Directory *directory = NULL;
-    if (catalog_init(&c, stores->rpc, stores->addrs, stores->count) != TC_OK)
-        return NULL;
-    if (catalog_read(&c, SYSTEM_KIND_DIRECTORY, &arena, &all) == TC_OK && all.count > 0)
+    if (catalog_read(c, SYSTEM_KIND_DIRECTORY, &arena, &all) == TC_OK && all.count > 0)
         directory = tercet__pb__directory__unpack(NULL, all.at[0].data.len, all.at[0].data.data);
     tc_arena_deinit(&arena);
-    catalog_deinit(&c);
+    catalog_disconnect(c);
     return directory;
 }
 
@@ -169,17 +164,15 @@ static tc_err read_groups(struct catalog *c, struct tc_arena *arena, struct tc_m
     return TC_OK;
 }
 
-tc_err records_groups(const struct catalog_stores *stores, struct tc_map *ret_groups) {
-    struct catalog c;
+tc_err records_groups(struct catalog *c, struct tc_map *ret_groups) {
     struct tc_arena arena;
     const uint64_t system = SYSTEM_GID;
     *ret_groups = (struct tc_map){0};
-    TC_TRY(catalog_init(&c, stores->rpc, stores->addrs, stores->count));
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
     add_groups(ret_groups, &system, 1);
-    tc_err err = read_groups(&c, &arena, ret_groups);
+    tc_err err = read_groups(c, &arena, ret_groups);
     tc_arena_deinit(&arena);
-    catalog_deinit(&c);
+    catalog_disconnect(c);
     if (err != TC_OK) {
         tc_map_deinit(ret_groups);
         *ret_groups = (struct tc_map){0};

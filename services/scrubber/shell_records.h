@@ -29,19 +29,18 @@ struct records {
 
 /* Read the records. After an error, r has no valid records.
  * Errors  TC_ECORRUPT; those of catalog_read */
-TC_MUST_USE tc_err records_read(struct records *r, const struct catalog_stores *stores);
+TC_MUST_USE tc_err records_read(struct records *r, struct catalog *c);
 /* Collect the IDs of all groups that the catalog refers to in partitions, tables, and unfinished
  * splits and merges. Do not free the map's values.
  *
  * Errors  as records_read; ret_groups is then empty
  */
-TC_MUST_USE tc_err records_groups(const struct catalog_stores *stores, struct tc_map *ret_groups);
+TC_MUST_USE tc_err records_groups(struct catalog *c, struct tc_map *ret_groups);
 /* Return the node directory, or NULL if it cannot be read. The caller frees it with free_unpacked.
  */
-Tercet__Pb__Directory *records_directory(const struct catalog_stores *stores);
+Tercet__Pb__Directory *records_directory(struct catalog *c);
 /* Read the records again unless they were read within the last age_max_ms. */
-TC_MUST_USE tc_err records_renew(struct records *r, const struct catalog_stores *stores,
-                                 uint64_t age_max_ms);
+TC_MUST_USE tc_err records_renew(struct records *r, struct catalog *c, uint64_t age_max_ms);
 /* Return the name of the table if it was global when the records were read, or else NULL. */
 const char *records_global_table(const struct records *r, uint64_t table_id);
 void records_deinit(struct records *r);

@@ -20,9 +20,7 @@ struct share {
     struct run_config config;
     const struct recorder *recorder;
     struct stop_token *stop_token;
-    struct catalog_stores stores;
     struct catalog catalog;
-    bool connected;
     struct daemon_periodic *task;
     pthread_mutex_t lock;
     struct membership view; /* only this module's thread changes it, under the lock */
@@ -107,22 +105,6 @@ static tc_err write_records(struct share *s, const struct catalog_records *recor
     return TC_OK;
 }
 
-static void disconnect(struct share *s) {
-    if (s->connected)
-        catalog_deinit(&s->catalog);
-    s->connected = false;
-}
-
-/* Storage nodes are discovered again only after a failure, because the address book is large. */
-static tc_err connect_catalog(struct share *s) {
-    if (s->connected)
-        return TC_OK;
-    (void)catalog_stores_find(&s->stores);
-    TC_TRY(catalog_init(&s->catalog, s->stores.rpc, s->stores.addrs, s->stores.count));
-    s->connected = true;
-    return TC_OK;
-}
-
 /* The other scrubbers skip the groups of a registered one, so it must do all the work for them. */
 static bool can_scrub(const struct share *s) {
     const struct scrubber_options *o = s->config.options;
@@ -134,15 +116,17 @@ static void poll_once(struct share *s) {
     struct catalog_records records = {0};
     struct tc_arena arena;
     tc_arena_init(&arena, ARENA_BYTES);
-    tc_err err = connect_catalog(s);
-    if (err == TC_OK)
-        err = catalog_read(&s->catalog, SYSTEM_KIND_SCRUBBER, &arena, &records);
+    /* Storage nodes are discovered again only after a failure, because the address book is large.
+     */
+    catalog_discover(&s->catalog, UINT64_MAX);
+    tc_err err = catalog_read(&s->catalog, SYSTEM_KIND_SCRUBBER, &arena, &records);
     update_view(s, err == TC_OK ? &records : NULL);
     if (err == TC_OK && can_scrub(s))
         err = write_records(s, &records, &arena);
     if (err != TC_OK && err != TC_ESTALE) { /* scrub runs report a lasting outage */
         DAEMON_DEBUG(s->config.log, "failed to renew the registration: err=%s", tc_err_name(err));
-        disconnect(s);
+        catalog_disconnect(&s->catalog);
+        s->catalog.found_ns = 0;
     }
     tc_arena_deinit(&arena);
 }
@@ -154,8 +138,7 @@ static uint64_t poll_periodically(void *user) {
 }
 
 static void share_free(struct share *s) {
-    disconnect(s);
-    catalog_stores_deinit(&s->stores);
+    catalog_close(&s->catalog);
     membership_deinit(&s->view);
     stop_token_unref(s->stop_token);
     pthread_mutex_destroy(&s->lock);
@@ -173,8 +156,8 @@ tc_err share_start(const struct run_config *config, const struct recorder *recor
                         .stop_token = stop_token_new(),
                         .name = tc_slice_str(config->node)};
     pthread_mutex_init(&s->lock, NULL);
-    catalog_stores_init(&s->stores, config->rpc, config->options->storage.items,
-                        config->options->storage.count);
+    catalog_open(&s->catalog, config->rpc, config->options->storage.items,
+                 config->options->storage.count);
     const struct daemon_periodic_config task = {
         .run = poll_periodically, .user = s, .stop_token = s->stop_token};
     tc_err err = daemon_periodic_start(&task, &s->task);

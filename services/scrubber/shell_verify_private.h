@@ -18,8 +18,6 @@ struct subject {
 
 struct round {
     struct work *work;
-    struct catalog catalog;
-    bool connected;
     struct tc_arena arena;
     struct subject *subjects; /* sorted by due_ms */
     size_t count;

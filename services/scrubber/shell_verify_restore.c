@@ -55,7 +55,7 @@ static struct result restore_at(struct work *w, const struct subject *s, uint64_
     struct scrub_nodes nodes = {0};
     struct restore_history *history = NULL;
     if (s->backup == NULL || s->backup->plan[0] == 0)
-        scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
+        scrub_nodes_query(&w->env, w->catalog.addrs, w->catalog.addr_count, &nodes);
     out.err = s->backup
                   ? restore_history_open_backup(&w->env, &nodes, s->backup, &history, &out.why)
                   : restore_history_open(&w->env, &nodes, out.at_ms, &history, &out.why);
@@ -127,7 +127,7 @@ static struct result run_test_restore(struct work *w, const struct subject *s) {
 static void confirm_damage(struct work *w, struct result *result) {
     struct scrub_nodes nodes;
     struct tc_buf why = {0};
-    scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
+    scrub_nodes_query(&w->env, w->catalog.addrs, w->catalog.addr_count, &nodes);
     if (scrub_owns_archive(&w->env, &nodes, &why) != TC_OK) {
         result->err = TC_EUNAVAILABLE;
         tc_buf_clear(&result->why);
@@ -146,7 +146,7 @@ static tc_err write_result(struct round *r, const struct subject *s, const char 
     proto_append(&data, message);
     const struct system_record record = {tc_slice_str(kind), s->name, s->version + 1,
                                          tc_buf_slice(&data)};
-    tc_err err = catalog_write(&r->catalog, &record, s->version);
+    tc_err err = catalog_write(&r->work->catalog, &record, s->version);
     tc_buf_deinit(&data);
     return err;
 }
@@ -176,7 +176,7 @@ static tc_err check_in_window(struct round *r, const struct subject *s, uint64_t
     uint64_t first_ms = 0, last_ms = 0;
     bool inside = false;
     tc_arena_init(&arena, RECORDS_BYTES_MAX);
-    tc_err err = catalog_read(&r->catalog, SYSTEM_KIND_TABLE, &arena, &tables);
+    tc_err err = catalog_read(&r->work->catalog, SYSTEM_KIND_TABLE, &arena, &tables);
     for (size_t i = 0; err == TC_OK && i < tables.count; i++) {
         const struct tc_slice data = tables.at[i].data;
         if (!tc_slice_eq(tables.at[i].name, tc_slice_str(s->table->name)))

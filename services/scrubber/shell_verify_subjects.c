@@ -93,7 +93,7 @@ static void add_windows(struct round *r, const struct catalog_records *tables,
     tc_err err = TC_OK; /* the next round tries again */
     for (size_t i = 0; i < checks->count && err == TC_OK; i++)
         if (tc_map_get(&left, checks->at[i].name))
-            err = catalog_delete(&r->catalog, SYSTEM_KIND_WINDOW, checks->at[i].name,
+            err = catalog_delete(&r->work->catalog, SYSTEM_KIND_WINDOW, checks->at[i].name,
                                  checks->at[i].version);
     tc_map_deinit(&left);
 }
@@ -107,14 +107,11 @@ static int by_due(const void *a, const void *b) {
 
 tc_err verify__begin(struct round *r) {
     struct catalog_records backups = {0}, tables = {0}, checks = {0};
-    struct catalog_stores *stores = &r->work->stores;
-    (void)catalog_stores_find(stores);
+    catalog_discover(&r->work->catalog, 0);
     tc_arena_init(&r->arena, RECORDS_BYTES_MAX);
-    TC_TRY(catalog_init(&r->catalog, stores->rpc, stores->addrs, stores->count));
-    r->connected = true;
-    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_BACKUP, &r->arena, &backups));
-    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_WINDOW, &r->arena, &checks));
-    TC_TRY(catalog_read(&r->catalog, SYSTEM_KIND_TABLE, &r->arena, &tables));
+    TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_BACKUP, &r->arena, &backups));
+    TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_WINDOW, &r->arena, &checks));
+    TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_TABLE, &r->arena, &tables));
     r->subjects = calloc(backups.count + tables.count + 1, sizeof *r->subjects);
     TC_ASSERT(r->subjects != NULL);
     add_backups(r, &backups);
@@ -136,8 +133,7 @@ void verify__end(struct round *r) {
         }
     }
     free(r->subjects);
-    if (r->connected)
-        catalog_deinit(&r->catalog);
+    catalog_disconnect(&r->work->catalog);
     tc_arena_deinit(&r->arena);
 }
 

@@ -129,7 +129,7 @@ static Tercet__Pb__ScrubGroup *check_index(struct work *w, const struct scrub_no
     for (int tries = 1;; tries++) {
         struct scrub_nodes nodes;
         if (demanded)
-            scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, &nodes);
+            scrub_nodes_query(&w->env, w->catalog.addrs, w->catalog.addr_count, &nodes);
         else
             scrub_nodes_query_tables(&w->env, known, which->table_id, which->index_table_id,
                                      &nodes);
@@ -197,8 +197,8 @@ static struct pass begin_pass(struct work *w, struct scrub_nodes *nodes) {
     struct pass pass = {.mark = board_run_begin(w->config.board), .began_ns = daemon_now_ns()};
     struct tc_buf problem = {0};
     scrub_nodes_deinit(nodes);
-    (void)catalog_stores_find(&w->stores);
-    scrub_nodes_query(&w->env, w->stores.addrs, w->stores.count, nodes);
+    catalog_discover(&w->catalog, 0);
+    scrub_nodes_query(&w->env, w->catalog.addrs, w->catalog.addr_count, nodes);
     size_t unreachable = scrub_nodes_unreachable(nodes, &problem);
     daemon_metric_set(w->config.metrics->nodes_silent, (int64_t)unreachable);
     if (unreachable > 0)
@@ -360,7 +360,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
     w->deep_ns = w->quick_ns + o->quick_interval_ms * MS_NS;
     w->records.store = w->store;
     progress_init(&w->progress);
-    catalog_stores_init(&w->stores, config->rpc, o->storage.items, o->storage.count);
+    catalog_open(&w->catalog, config->rpc, o->storage.items, o->storage.count);
     w->env = (struct scrub_env){.ask = call_node,
                                 .ask_nodes = ask_nodes,
                                 .pause = pause_ms,
@@ -391,5 +391,5 @@ void work_deinit(struct work *w) {
     records_deinit(&w->records);
     stop_token_unref(w->stop_token);
     progress_deinit(&w->progress);
-    catalog_stores_deinit(&w->stores);
+    catalog_close(&w->catalog);
 }

@@ -29,11 +29,11 @@ struct work {
     bool shared; /* the store supports put-if-absent, which concurrent writers need */
     struct scrub_env env;
     struct archive_timeline timeline;
-    bool owns_archive;            /* as checked at the start of this run */
-    bool scratch_failed;          /* in this deep run */
-    uint64_t paused_ns;           /* when the last pause ended */
-    bool is_urgent;               /* a client is waiting for this run, so it is not throttled */
-    struct catalog_stores stores; /* rediscovered at the start of each run */
+    bool owns_archive;      /* as checked at the start of this run */
+    bool scratch_failed;    /* in this deep run */
+    uint64_t paused_ns;     /* when the last pause ended */
+    bool is_urgent;         /* a client is waiting for this run, so it is not throttled */
+    struct catalog catalog; /* each run discovers the stores; each user disconnects it */
     struct peers peers;
     struct progress progress;
     struct scrub_schedule *schedule;

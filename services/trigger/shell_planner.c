@@ -265,11 +265,7 @@ tc_err planner_start(struct context *c, struct rpc *rpc, struct planner **ret_pl
     TC_ASSERT(p != NULL);
     p->context = p->api.context = c;
     p->watch = (struct trigger_watch){.owner = c->owner, .lease_ms = c->options.shard_lease_ms};
-    tc_err err = sources_init(&p->sources, &p->api, rpc);
-    if (err != TC_OK) {
-        free(p);
-        return err;
-    }
+    sources_init(&p->sources, &p->api, rpc);
     http_init(&p->api.http);
     pthread_mutex_init(&p->status_lock, NULL);
     if (pthread_create(&p->thread, NULL, run, p) != 0) {

@@ -2,7 +2,7 @@
 
 #include "base/sort.h"
 #include "iam/admin/admin.h"
-#include "proto/bytes.h"
+#include "proto/arena.h"
 #include "schema/capture.h"
 #include "stream/trigger/plan.h"
 #include "stream/trigger/secrets.h"
@@ -13,19 +13,14 @@ enum {
     RING_RETRY_MS = 15000, /* a key service that hangs delays the planner */
 };
 
-tc_err sources_init(struct sources *s, struct api_session *api, struct rpc *rpc) {
+void sources_init(struct sources *s, struct api_session *api, struct rpc *rpc) {
     const struct daemon_addrs *seeds = &api->context->options.storage;
     *s = (struct sources){.api = api};
-    catalog_stores_init(&s->stores, rpc, seeds->items, seeds->count);
-    tc_err err = catalog_init(&s->catalog, rpc, s->stores.addrs, s->stores.count);
-    if (err != TC_OK)
-        catalog_stores_deinit(&s->stores);
-    return err;
+    catalog_open(&s->catalog, rpc, seeds->items, seeds->count);
 }
 
 void sources_deinit(struct sources *s) {
-    catalog_deinit(&s->catalog);
-    catalog_stores_deinit(&s->stores);
+    catalog_close(&s->catalog);
     crypto_ring_free(s->ring);
     tc_arena_deinit(&s->arena);
 }
@@ -36,17 +31,6 @@ static void *allocate(void *arena, size_t size) {
     void *memory = tc_arena_alloc(arena, size + 1);
     TC_ASSERT(memory != NULL);
     return memory;
-}
-
-static void keep(void *arena, void *memory) {
-    (void)arena;
-    (void)memory;
-}
-
-static void *unpack(struct sources *s, const ProtobufCMessageDescriptor *type,
-                    struct tc_slice data) {
-    ProtobufCAllocator allocator = {allocate, keep, &s->arena};
-    return proto_unpack(type, &allocator, data.len, data.data);
 }
 
 static int compare_streams(const void *a, const void *b) {
@@ -61,7 +45,8 @@ static tc_err read_streams(struct sources *s) {
     TC_TRY(catalog_read(&s->catalog, SYSTEM_KIND_STREAM, &s->arena, &records));
     s->streams = allocate(&s->arena, records.count * sizeof *s->streams);
     for (size_t i = 0; i < records.count; i++) {
-        s->streams[i] = unpack(s, &tercet__pb__stream_record__descriptor, records.at[i].data);
+        s->streams[i] = proto_arena_unpack(&s->arena, &tercet__pb__stream_record__descriptor,
+                                           records.at[i].data);
         if (s->streams[i] == NULL || s->streams[i]->capture == NULL)
             return TC_ECORRUPT;
     }
@@ -71,8 +56,7 @@ static tc_err read_streams(struct sources *s) {
 }
 
 static tc_err read_catalog(struct sources *s) {
-    if (!s->stores_known && catalog_stores_find(&s->stores))
-        TC_TRY(catalog_move(&s->catalog, s->stores.addrs, s->stores.count));
+    catalog_discover(&s->catalog, s->failures > 0 ? 0 : UINT64_MAX);
     struct catalog_records records = {0};
     TC_TRY(catalog_read(&s->catalog, SYSTEM_KIND_TRIGGER, &s->arena, &records));
     s->triggers = allocate(&s->arena, records.count * sizeof *s->triggers);
@@ -81,7 +65,8 @@ static tc_err read_catalog(struct sources *s) {
         struct source_trigger *t = &s->triggers[i];
         snprintf(t->name, sizeof t->name, "%.*s", TC_SLICE_ARGS(records.at[i].name));
         t->version = records.at[i].version;
-        t->definition = unpack(s, &tercet__pb__trigger_record__descriptor, records.at[i].data);
+        t->definition = proto_arena_unpack(&s->arena, &tercet__pb__trigger_record__descriptor,
+                                           records.at[i].data);
     }
     return records.count > 0 ? read_streams(s) : TC_OK;
 }
@@ -90,7 +75,6 @@ tc_err sources_read(struct sources *s) {
     tc_arena_reset(&s->arena);
     s->trigger_count = s->stream_count = 0;
     tc_err err = read_catalog(s);
-    s->stores_known = err == TC_OK;
     s->failures = err == TC_OK ? 0 : s->failures + 1;
     if (s->failures > 1) /* one failure is normal while the cluster starts */
         DAEMON_WARN(s->api->context->log, "cannot read the triggers from the storage nodes: err=%s",
@@ -109,7 +93,7 @@ static tc_err read_precision(struct sources *s, Tercet__Pb__StreamRecord *stream
         return err;
     }
     const Tercet__Pb__TableDescriptor *table =
-        unpack(s, &tercet__pb__table_descriptor__descriptor, r.data);
+        proto_arena_unpack(&s->arena, &tercet__pb__table_descriptor__descriptor, r.data);
     const Tercet__Pb__Capture *c = table ? schema_find_capture(table, stream->capture->id) : NULL;
     if (c)
         stream->capture->microseconds = c->microseconds;

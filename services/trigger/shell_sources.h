@@ -16,9 +16,7 @@ struct source_trigger {
 
 struct sources {
     struct api_session *api;
-    struct catalog_stores stores;
     struct catalog catalog;
-    bool stores_known;
     struct crypto_ring *ring; /* the identity ring; NULL until a trigger needs it */
     uint64_t ring_retry_ms;
     uint64_t failures;     /* consecutive */
@@ -29,7 +27,7 @@ struct sources {
     size_t stream_count;
 };
 
-TC_MUST_USE tc_err sources_init(struct sources *s, struct api_session *api, struct rpc *rpc);
+void sources_init(struct sources *s, struct api_session *api, struct rpc *rpc);
 void sources_deinit(struct sources *s);
 /* Read the triggers. If there are none, this is a single request. */
 TC_MUST_USE tc_err sources_read(struct sources *s);

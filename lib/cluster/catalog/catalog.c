@@ -21,9 +21,17 @@ tc_err catalog_init(struct catalog *s, struct rpc *rpc, const char *const *addrs
     return TC_OK;
 }
 
-void catalog_deinit(struct catalog *s) {
-    for (size_t i = 0; s->peers && i < s->addr_count; i++)
+void catalog_disconnect(struct catalog *s) {
+    for (size_t i = 0; s->peers && i < s->addr_count; i++) {
         rpc_peer_close(s->peers[i]);
+        s->peers[i] = NULL;
+    }
+    s->leader_index = s->member_count = 0;
+    s->epoch = 1;
+}
+
+void catalog_deinit(struct catalog *s) {
+    catalog_disconnect(s);
     free((void *)s->peers);
     free((void *)(uintptr_t)s->addrs);
     *s = (struct catalog){0};
@@ -42,6 +50,7 @@ tc_err catalog_move(struct catalog *s, const char *const *addrs, size_t addr_cou
     TC_TRY(catalog_init(&next, s->rpc, addrs, addr_count));
     next.epoch = s->epoch;
     next.stores = s->stores;
+    next.found_ns = s->found_ns;
     for (size_t k = 0; k < s->addr_count; k++) {
         size_t i = s->peers[k] ? catalog__index_of(&next, rpc_peer_target(s->peers[k])) : SIZE_MAX;
         if (i >= addr_count || next.peers[i])

@@ -25,7 +25,8 @@ struct catalog {
     struct rpc *rpc;
     const char *const *addrs; /* HOST:PORT of each storage node; the strings are borrowed */
     size_t addr_count;
-    const struct catalog_stores *stores; /* the source of `addrs`, if the caller sets it */
+    struct catalog_stores *stores;       /* the source of `addrs`, or NULL */
+    uint64_t found_ns;                   /* time of the last discovery; 0 makes the next one due */
     struct rpc_peer **peers;             /* one for each address; NULL until it is first used */
     size_t leader_index;                 /* index of the node to try first */
     uint64_t epoch;                      /* last known epoch of group 1 */
@@ -40,7 +41,19 @@ struct catalog_records {
     size_t cap;
 };
 
-/* Connections are opened when they are needed. Errors: TC_EINVAL (no address) */
+/* Start from the seeds, which are borrowed. Connections are opened when they are needed. Without
+ * any address, requests fail with TC_EINVAL. */
+void catalog_open(struct catalog *s, struct rpc *rpc, const char *const *seeds, size_t seed_count);
+/* Close or disconnect the catalog before the RPC layer stops. A zeroed struct can be closed too. */
+void catalog_close(struct catalog *s);
+/* Update `addrs` (see catalog_stores_find) and return true, unless that was done less than
+ * age_max_ms ago. The array may move, but its strings stay valid until catalog_close. */
+bool catalog_discover(struct catalog *s, uint64_t age_max_ms);
+/* Close the connections, to save their heartbeats. The next request looks for the leader again. */
+void catalog_disconnect(struct catalog *s);
+
+/* A caller that chooses the storage nodes itself uses the next three functions in place of
+ * catalog_open, catalog_close and catalog_discover. Errors: TC_EINVAL (no address) */
 TC_MUST_USE tc_err catalog_init(struct catalog *s, struct rpc *rpc, const char *const *addrs,
                                 size_t addr_count);
 void catalog_deinit(struct catalog *s);

@@ -147,7 +147,7 @@ static void search(struct catalog *s, uint64_t until_ns) {
 
 static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *moved,
                                 uint64_t until_ns) {
-    TC_ASSERT(s->addr_count > 0); /* checked by catalog_init */
+    TC_ASSERT(s->addr_count > 0); /* checked by catalog__call_leader */
     if (moved && follow_hint(s, moved))
         return;
     if (s->addr_count > WALK_MAX && s->members_tried < s->member_count) {
@@ -179,6 +179,9 @@ static uint64_t deadline_ns(void) {
 tc_err catalog__call_leader(struct catalog *s, const struct catalog_request *q,
                             ProtobufCMessage **ret_reply) {
     uint64_t until_ns = deadline_ns();
+    *ret_reply = NULL;
+    if (s->addr_count == 0)
+        return TC_EINVAL;
     s->members_tried = 0;
     for (;;) {
         struct rpc_peer **peer = &s->peers[s->leader_index];

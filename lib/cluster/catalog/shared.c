@@ -1,7 +1,5 @@
 #include "cluster/catalog/shared.h"
 
-#include "env/posix/posix.h"
-
 enum {
     FIND_MS = 50000,
     FIND_AFTER_FAILURE_MS = 2000,
@@ -11,30 +9,25 @@ void catalog_shared_init(struct catalog_shared *c, struct rpc *rpc, const char *
                          size_t seed_count) {
     memset(c, 0, sizeof *c);
     pthread_mutex_init(&c->lock, NULL);
-    catalog_stores_init(&c->stores, rpc, seeds, seed_count);
+    catalog_open(&c->catalog, rpc, seeds, seed_count);
 }
 
 void catalog_shared_deinit(struct catalog_shared *c) {
-    catalog_deinit(&c->catalog);
-    catalog_stores_deinit(&c->stores);
+    catalog_close(&c->catalog);
 }
 
 void catalog_shared_disconnect(struct catalog_shared *c) {
     pthread_mutex_lock(&c->lock);
-    catalog_deinit(&c->catalog);
+    catalog_disconnect(&c->catalog);
     pthread_mutex_unlock(&c->lock);
 }
 
 static void find_stores_if_due(struct catalog_shared *c) {
-    const uint64_t pause_ms = c->store_unreachable ? FIND_AFTER_FAILURE_MS : FIND_MS;
-    if (c->found_ms != 0 && posix_mono_ns() / 1000000 < c->found_ms + pause_ms)
+    if (!catalog_discover(&c->catalog, c->store_unreachable ? FIND_AFTER_FAILURE_MS : FIND_MS))
         return;
-    if (catalog_stores_find(&c->stores))
-        catalog_deinit(&c->catalog);
-    c->found_ms = posix_mono_ns() / 1000000;
     c->store_unreachable = false;
     if (c->on_stores)
-        c->on_stores(c->user, &c->stores);
+        c->on_stores(c->user, c->catalog.stores);
 }
 
 /* Takes the lock, whatever the result. TC_EPENDING means that no attempt is made. */
@@ -44,8 +37,6 @@ static tc_err enter(struct catalog_shared *c) {
     if (c->closed || c->failures != failures)
         return TC_EPENDING;
     find_stores_if_due(c);
-    if (c->catalog.addr_count == 0)
-        TC_TRY(catalog_init(&c->catalog, c->stores.rpc, c->stores.addrs, c->stores.count));
     return TC_OK;
 }
 

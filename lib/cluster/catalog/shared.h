@@ -15,10 +15,8 @@ struct catalog_shared {
     void (*on_stores)(void *user, const struct catalog_stores *stores);
     void *user;
 
-    pthread_mutex_t lock; /* guards the next three fields */
-    struct catalog_stores stores;
+    pthread_mutex_t lock; /* guards `catalog` */
     struct catalog catalog;
-    uint64_t found_ms;
 
     /* Any thread may read these, and set the last two. */
     _Atomic uint64_t failures;

@@ -150,7 +150,7 @@ static tc_err query_nodes(void *user, struct scrub_nodes *ret_nodes) {
     TC_TRY(bulk__confirm(l->job));
     TC_TRY(bulk__read_table(l->job));
     jobs__find_stores(j);
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, ret_nodes);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, ret_nodes);
     return TC_OK;
 }
 

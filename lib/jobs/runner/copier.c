@@ -89,7 +89,7 @@ static tc_err check_source(struct jobs *j, struct archive_copy *run) {
         return err;
     }
     run->source_keys = j->config.options->archive->keys;
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, &j->nodes);
     err = scrub_owns_archive(&j->env, &j->nodes, &run->why);
     scrub_nodes_deinit(&j->nodes);
     archive_tails_clear(j->env.tails);

@@ -88,7 +88,7 @@ static uint64_t poll_unsent(struct jobs *j, const Tercet__Pb__TableDescriptor *d
     if (unsent != UNKNOWN)
         return unsent;
     scrub_nodes_deinit(known);
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, known);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, known);
     return count_unsent(d, known);
 }
 
@@ -99,7 +99,7 @@ tc_err jobs__await_indexes(struct jobs *j, const Tercet__Pb__TableDescriptor *d)
     if (!has_global_index)
         return TC_OK;
     struct scrub_nodes known;
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &known);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, &known);
     uint64_t fewest = count_unsent(d, &known), progress_ms = jobs__mono_ms();
     tc_err err = TC_OK;
     while (fewest > 0 && jobs__mono_ms() < progress_ms + STALLED_INDEX_MS) {
@@ -125,7 +125,7 @@ tc_err jobs__await_indexes(struct jobs *j, const Tercet__Pb__TableDescriptor *d)
 void jobs__await_followers(struct jobs *j, const Tercet__Pb__TableDescriptor *d) {
     struct scrub_nodes loaded;
     int polls = 0;
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &loaded);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, &loaded);
     await_groups(j, (struct groups){d->table_id, d->group_ids, d->n_group_ids}, &loaded, &polls);
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];

@@ -38,7 +38,6 @@ struct jobs {
     struct objstore *store;   /* the archive; NULL: none configured */
     char dir[TC_FS_PATH_MAX]; /* for scratch files */
     struct scrub_env env;
-    struct catalog_stores stores;
     struct catalog catalog;   /* connection to `stores`, once any are known */
     struct scrub_nodes nodes; /* NodeInfo responses from the start of the attempt */
     enum job_need serves;     /* the kind of step that this worker runs */
@@ -48,10 +47,7 @@ struct jobs {
     struct job_runner *runner;
     pthread_t thread;
     bool started;
-    bool connected;
-    bool moved;        /* the catalog still uses an earlier list of stores */
-    uint64_t found_ms; /* when that list was last refreshed */
-    uint64_t cpu_ns;   /* this thread's CPU time at the start of the attempt */
+    uint64_t cpu_ns; /* this thread's CPU time at the start of the attempt */
     bool low_priority;
     struct job *job; /* NULL: idle */
     struct job_record record;

@@ -85,7 +85,7 @@ struct job_step jobs__step(enum job_kind kind, const ProtobufCMessage *message, 
 /* ---- running the step */
 
 static void query_nodes(struct jobs *j) {
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &j->nodes);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, &j->nodes);
 }
 
 /* Increment the record's version, so that no earlier worker can report the job as finished while

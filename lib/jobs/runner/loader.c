@@ -52,7 +52,7 @@ struct batch {
 /* A partition of the table. */
 struct part {
     uint64_t group_id;
-    const char *addr; /* address of its leader; borrowed from jobs.stores */
+    const char *addr; /* address of its leader; borrowed from jobs.catalog */
     struct tc_buf start, end;
     struct batch batches[BATCHES]; /* a ring */
     size_t finished, started;      /* numbers of batches */
@@ -99,7 +99,7 @@ static tc_err find_leaders(struct loader *l) {
     struct jobs *j = l->jobs;
     struct scrub_nodes nodes;
     jobs__find_stores(j);
-    scrub_nodes_query(&j->env, j->stores.addrs, j->stores.count, &nodes);
+    scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, &nodes);
     for (size_t i = 0; i < l->part_count; i++)
         l->parts[i].addr = NULL;
     for (size_t i = 0; i < nodes.count; i++)

@@ -64,9 +64,7 @@ bool jobs__may_continue(struct jobs *j) {
 }
 
 void jobs__find_stores(struct jobs *j) {
-    j->moved |= catalog_stores_find(&j->stores);
-    if (j->connected && j->moved)
-        j->moved = catalog_move(&j->catalog, j->stores.addrs, j->stores.count) != TC_OK;
+    catalog_discover(&j->catalog, 0);
 }
 
 static tc_err call_node(void *user, const char *addr, const char *method, struct tc_slice request,
@@ -93,14 +91,8 @@ static uint64_t wall_ms(void *user) {
 /* ---- one attempt */
 
 tc_err jobs__connect(struct jobs *j) {
-    if (j->connected && jobs__mono_ms() < j->found_ms + FIND_MS)
-        return TC_OK;
-    jobs__find_stores(j);
-    j->found_ms = jobs__mono_ms();
-    if (!j->connected)
-        TC_TRY(catalog_init(&j->catalog, j->config.rpc, j->stores.addrs, j->stores.count));
-    j->connected = true;
-    return TC_OK;
+    catalog_discover(&j->catalog, FIND_MS);
+    return j->catalog.addr_count > 0 ? TC_OK : TC_EINVAL;
 }
 
 /* Read the job's record into j->record. *ret, which the caller frees, is NULL if the record is gone
@@ -236,7 +228,7 @@ tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number, stru
     j->stop_token = stop_token_new();
     posix_fs_init(&j->fs);
     posix_clock_init(&j->clock);
-    catalog_stores_init(&j->stores, j->config.rpc, storage->items, storage->count);
+    catalog_open(&j->catalog, j->config.rpc, storage->items, storage->count);
     tc_err err = number > 0 ? open_worker(j, number) : TC_OK;
     if (err == TC_OK)
         *ret = j;
@@ -246,9 +238,8 @@ tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number, stru
 }
 
 void jobs__disconnect(struct jobs *j) {
-    if (j->connected)
-        catalog_deinit(&j->catalog);
-    j->connected = false;
+    catalog_disconnect(&j->catalog);
+    j->catalog.found_ns = 0;
 }
 
 void jobs__free(struct jobs *j) {
@@ -257,6 +248,6 @@ void jobs__free(struct jobs *j) {
     archive_tails_free(j->env.tails);
     objstore_free(j->store);
     stop_token_unref(j->stop_token);
-    catalog_stores_deinit(&j->stores);
+    catalog_close(&j->catalog);
     free(j);
 }
