@@ -72,7 +72,7 @@ struct shell {
     /* thread-safe */
     struct daemon_queue events;
     struct daemon_pool loop, lanes[SHELL_LANES], maintainers, poller;
-    struct catalog_shared catalog;  /* never called while the lock is held */
+    struct catalog_shared catalog;  /* its calls release the lock */
     _Atomic uint64_t request_bytes; /* of the calls that have no response yet */
 
     pthread_mutex_t lock;
@@ -151,7 +151,7 @@ TC_MUST_USE tc_err shell_forward(struct global_task *t, const char *from,
 
 /* ---- shell_peers.c */
 
-void shell_set_peers(struct shell *s, const struct global_records *records);
+void shell_set_peers(struct shell *s, const struct catalog_records *records);
 /* Return NULL if the region was not added. */
 const Tercet__Pb__RegionRecord *shell_peer_record(const struct shell *s, const char *region);
 bool shell_peer_is_reachable(const struct shell *s, const char *region);

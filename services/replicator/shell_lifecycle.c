@@ -70,7 +70,7 @@ static tc_err open_clients(struct shell *s, struct rpc *rpc) {
                                        .log = d->log};
     const struct streams_client_config streams = {
         .rpc = rpc, .daemons = &o->streams, .log = d->log};
-    catalog_shared_init(&s->catalog, rpc, o->storage.items, o->storage.count);
+    catalog_shared_init(&s->catalog, &s->lock, rpc, o->storage.items, o->storage.count);
     tc_err err = route_new(&route, &s->route);
     if (err == TC_OK)
         err = admit_new(&admit, &s->admit);
@@ -144,7 +144,7 @@ void shell_stop(struct shell *s) {
     pthread_mutex_lock(&s->lock);
     s->stopping = true;
     global_service_stop(s->service);
-    shell_set_peers(s, &(struct global_records){0});
+    shell_set_peers(s, &(struct catalog_records){0});
     pthread_cond_broadcast(&s->maintenance_due);
     for (size_t i = 0; i < s->thread_count; i++)
         pthread_cond_signal(&s->threads[i].resumed);

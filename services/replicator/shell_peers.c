@@ -321,7 +321,7 @@ static struct peer *open_peer(struct shell *s, const struct system_record *r) {
     return p;
 }
 
-void shell_set_peers(struct shell *s, const struct global_records *records) {
+void shell_set_peers(struct shell *s, const struct catalog_records *records) {
     struct tc_map old = s->peers;
     struct tc_slice name;
     void *value;

@@ -18,34 +18,6 @@ enum {
 
 /* ---- tasks */
 
-static tc_err read_records(void *thread, const char *kind, const char *first, const char *last,
-                           struct tc_arena *arena, struct global_records *ret_records) {
-    struct shell *s = ((struct shell_thread *)thread)->shell;
-    struct catalog_records found = {0};
-    pthread_mutex_unlock(&s->lock);
-    tc_err err = catalog_shared_read(&s->catalog, kind, first, last, arena, &found);
-    pthread_mutex_lock(&s->lock);
-    *ret_records = (struct global_records){found.at, found.count};
-    return err;
-}
-
-static tc_err write_record(void *thread, const struct system_record *record, uint64_t expected) {
-    struct shell *s = ((struct shell_thread *)thread)->shell;
-    pthread_mutex_unlock(&s->lock);
-    tc_err err = catalog_shared_write(&s->catalog, record, expected);
-    pthread_mutex_lock(&s->lock);
-    return err;
-}
-
-static tc_err delete_record(void *thread, const char *kind, struct tc_slice name,
-                            uint64_t expected) {
-    struct shell *s = ((struct shell_thread *)thread)->shell;
-    pthread_mutex_unlock(&s->lock);
-    tc_err err = catalog_shared_delete(&s->catalog, kind, name, expected);
-    pthread_mutex_lock(&s->lock);
-    return err;
-}
-
 static void suspend_task(void *user) {
     struct shell_thread *thread = user;
     pthread_cond_wait(&thread->resumed, &thread->shell->lock);
@@ -65,13 +37,12 @@ static bool pause_task(void *user, uint64_t ms) {
 }
 
 struct global_task shell_task(struct shell_thread *thread) {
-    static const struct global_task_env env = {.read_records = read_records,
-                                               .write_record = write_record,
-                                               .delete_record = delete_record,
-                                               .suspend = suspend_task,
-                                               .resume = resume_task,
-                                               .pause = pause_task};
-    return (struct global_task){.service = thread->shell->service, .env = &env, .user = thread};
+    static const struct global_task_env env = {
+        .suspend = suspend_task, .resume = resume_task, .pause = pause_task};
+    return (struct global_task){.service = thread->shell->service,
+                                .env = &env,
+                                .user = thread,
+                                .catalog = catalog_shared_io(&thread->shell->catalog)};
 }
 
 tc_err shell_fail(struct global_task *t, tc_err err, const char *format, ...) {
@@ -85,8 +56,8 @@ tc_err shell_fail(struct global_task *t, tc_err err, const char *format, ...) {
 /* ---- the poller */
 
 static tc_err read_kind(struct global_task *t, const char *kind,
-                        struct global_records *ret_records) {
-    tc_err err = read_records(t->user, kind, "", "", &t->arena, ret_records);
+                        struct catalog_records *ret_records) {
+    tc_err err = t->catalog.read(t->catalog.user, kind, "", "", &t->arena, ret_records);
     if (err != TC_OK)
         (void)shell_fail(t, err, "cannot read the system tables; check the storage nodes");
     return err;
@@ -95,7 +66,7 @@ static tc_err read_kind(struct global_task *t, const char *kind,
 tc_err shell_reload_peers(struct global_task *t) {
     struct shell *s = shell_of(t);
     const uint64_t number = ++s->peers_read;
-    struct global_records records;
+    struct catalog_records records;
     TC_TRY(read_kind(t, SYSTEM_KIND_REGION, &records));
     if (number > s->peers_used && !s->stopping) {
         s->peers_used = number;
@@ -106,7 +77,7 @@ tc_err shell_reload_peers(struct global_task *t) {
 
 static tc_err identify_cluster(struct global_task *t) {
     Tercet__Pb__RegionRecord *self = &shell_of(t)->self;
-    struct global_records records;
+    struct catalog_records records;
     TC_TRY(read_kind(t, SYSTEM_KIND_DIRECTORY, &records));
     const Tercet__Pb__Directory *directory =
         proto_arena_unpack(&t->arena, &tercet__pb__directory__descriptor,

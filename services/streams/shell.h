@@ -31,7 +31,7 @@ struct shell_thread {
 };
 
 struct shell_cluster {
-    struct catalog_shared catalog; /* never called while shell.lock is held */
+    struct catalog_shared catalog; /* its calls release shell.lock */
     struct tc_map addresses;       /* by store uuid */
     struct tc_map hung; /* by address: the time (uint64_t) until which a store gets no requests */
     uint64_t time_ms, time_mono_ms;
@@ -100,16 +100,10 @@ void shell_serve_queued(void *thread, struct tc_list *link);
 /* ---- shell_cluster.c and shell_archive.c, mostly the functions of stream_env */
 
 void shell_open_catalog(struct shell *s);
-tc_err shell_read_records(void *thread, const char *kind, const char *first, const char *last,
-                          struct tc_arena *arena, struct stream_records *ret_records);
-tc_err shell_write_record(void *thread, const struct system_record *record);
-tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name, uint64_t version);
 tc_err shell_read_log(void *thread, const Tercet__Pb__Member *member,
                       const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);
 tc_err shell_system_generation(void *thread, uint64_t *ret_generation);
 tc_err shell_cluster_ms(void *thread, uint64_t *ret_ms);
-/* Close the catalog's connections until they are needed again, to save their heartbeats. */
-void shell_disconnect(struct shell *s);
 
 tc_err shell_load_manifest(void *thread, uint64_t group_id, struct archive_manifest *ret_manifest,
                            bool *ret_doubtful);

@@ -38,9 +38,9 @@ static void leave_archive(struct shell *s) {
 }
 
 static tc_err read_cluster_id(struct stream_task *t, uint64_t *ret_id) {
-    struct stream_records found;
-    TC_TRY(shell_read_records(t->user, SYSTEM_KIND_DIRECTORY, "nodes", "nodes", &t->arena, &found));
-    const struct tc_slice data = found.count > 0 ? found.at[0].data : TC_SLICE_EMPTY;
+    struct system_record found;
+    TC_TRY(catalog_io_get(&t->catalog, SYSTEM_KIND_DIRECTORY, "nodes", &t->arena, &found));
+    const struct tc_slice data = found.data;
     Tercet__Pb__Directory *directory = tercet__pb__directory__unpack(NULL, data.len, data.data);
     *ret_id = directory ? directory->cluster_id : 0;
     tercet__pb__directory__free_unpacked(directory, NULL);

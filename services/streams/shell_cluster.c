@@ -26,42 +26,9 @@ static void note_addresses(void *shell, const struct catalog_stores *stores) {
 
 void shell_open_catalog(struct shell *s) {
     struct catalog_shared *c = &s->cluster.catalog;
-    catalog_shared_init(c, s->rpc, s->options.storage.items, s->options.storage.count);
+    catalog_shared_init(c, &s->lock, s->rpc, s->options.storage.items, s->options.storage.count);
     c->on_stores = note_addresses;
     c->user = s;
-}
-
-void shell_disconnect(struct shell *s) {
-    pthread_mutex_unlock(&s->lock);
-    catalog_shared_disconnect(&s->cluster.catalog);
-    pthread_mutex_lock(&s->lock);
-}
-
-tc_err shell_read_records(void *thread, const char *kind, const char *first, const char *last,
-                          struct tc_arena *arena, struct stream_records *ret_records) {
-    struct shell *s = ((struct shell_thread *)thread)->shell;
-    struct catalog_records found = {0};
-    pthread_mutex_unlock(&s->lock);
-    tc_err err = catalog_shared_read(&s->cluster.catalog, kind, first, last, arena, &found);
-    pthread_mutex_lock(&s->lock);
-    *ret_records = (struct stream_records){found.at, found.count};
-    return err;
-}
-
-tc_err shell_write_record(void *thread, const struct system_record *record) {
-    struct shell *s = ((struct shell_thread *)thread)->shell;
-    pthread_mutex_unlock(&s->lock);
-    tc_err err = catalog_shared_write(&s->cluster.catalog, record, record->version - 1);
-    pthread_mutex_lock(&s->lock);
-    return err;
-}
-
-tc_err shell_delete_record(void *thread, const char *kind, struct tc_slice name, uint64_t version) {
-    struct shell *s = ((struct shell_thread *)thread)->shell;
-    pthread_mutex_unlock(&s->lock);
-    tc_err err = catalog_shared_delete(&s->cluster.catalog, kind, name, version);
-    pthread_mutex_lock(&s->lock);
-    return err;
 }
 
 /* ---- ReadLog */

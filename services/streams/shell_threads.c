@@ -60,10 +60,7 @@ static void report_gap(void *user, const char *table, const char *shard_id) {
 }
 
 struct stream_task shell_task(struct shell_thread *thread) {
-    static const struct stream_env env = {.read_records = shell_read_records,
-                                          .write_record = shell_write_record,
-                                          .delete_record = shell_delete_record,
-                                          .read_log = shell_read_log,
+    static const struct stream_env env = {.read_log = shell_read_log,
                                           .load_manifest = shell_load_manifest,
                                           .read_segment = shell_read_segment,
                                           .cluster_ms = shell_cluster_ms,
@@ -74,7 +71,10 @@ struct stream_task shell_task(struct shell_thread *thread) {
                                           .report_cut = report_cut,
                                           .report_gap = report_gap,
                                           .system_generation = shell_system_generation};
-    return (struct stream_task){.service = thread->shell->service, .env = &env, .user = thread};
+    return (struct stream_task){.service = thread->shell->service,
+                                .env = &env,
+                                .user = thread,
+                                .catalog = catalog_shared_io(&thread->shell->cluster.catalog)};
 }
 
 void shell_task_end(struct stream_task *t, tc_err err) {
@@ -114,7 +114,7 @@ static tc_err discover(struct shell *s, struct stream_task *t) {
     tc_err err = shell_check_archive(t);
     if (stream_service_stats(s->service, shell_now_ms()).streams > 0)
         return err;
-    shell_disconnect(s);
+    catalog_shared_disconnect(&s->cluster.catalog);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 

@@ -2,8 +2,7 @@
 #include "cluster/catalog/catalog_private.h"
 
 #include "base/assert.h"
-#include "base/reader.h"
-#include "core/item/item.h"
+#include "proto/bytes.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -115,40 +114,6 @@ tc_err catalog_delete(struct catalog *s, const char *kind, struct tc_slice name,
     return err;
 }
 
-static bool grow_records(struct tc_arena *arena, struct catalog_records *r) {
-    size_t cap = r->cap ? r->cap * 2 : 64;
-    struct system_record *at = tc_arena_calloc(arena, cap, sizeof *at);
-    if (at == NULL)
-        return false;
-    if (r->count)
-        memcpy(at, r->at, r->count * sizeof *at);
-    r->at = at;
-    r->cap = cap;
-    return true;
-}
-
-static tc_err add_record(struct tc_arena *arena, struct tc_slice item, struct catalog_records *r) {
-    TC_TRY(item_check(item));
-    struct tc_slice copy = tc_arena_dup(arena, item);
-    if (copy.data == NULL || (r->count == r->cap && !grow_records(arena, r)))
-        return TC_ENOMEM;
-    TC_TRY(system_decode(copy, &r->at[r->count]));
-    r->count++;
-    return TC_OK;
-}
-
-static tc_err add_page(struct tc_arena *arena, const Tercet__Pb__RangeReply *page,
-                       struct catalog_records *r) {
-    struct tc_reader reader = tc_reader(tc_slice(page->items.data, page->items.len));
-    while (!tc_reader_at_end(&reader)) {
-        struct tc_slice item = tc_reader_lenbytes(&reader);
-        if (!tc_reader_ok(&reader))
-            return TC_ECORRUPT;
-        TC_TRY(add_record(arena, item, r));
-    }
-    return TC_OK;
-}
-
 /* Read one page from the leader. The caller frees *ret_page, even after an error. */
 static tc_err read_page(struct catalog *s, Tercet__Pb__RangeRequest *request,
                         Tercet__Pb__RangeReply **ret_page) {
@@ -183,7 +148,7 @@ static tc_err read_range(struct catalog *s, const struct tc_buf *start, const st
         request.after = (ProtobufCBinaryData){after.len, after.data};
         err = read_page(s, &request, &page);
         if (err == TC_OK)
-            err = add_page(arena, page, &records);
+            err = catalog_add_items(arena, proto_slice(page->items), &records);
         more = err == TC_OK && page->more;
         if (more)
             err = system_page_next(&after, tc_slice(page->last_key.data, page->last_key.len));
@@ -200,16 +165,7 @@ tc_err catalog_read_between(struct catalog *s, const char *kind, struct tc_slice
                             struct tc_slice last, struct tc_arena *arena,
                             struct catalog_records *ret_records) {
     struct tc_buf start = {0}, end = {0};
-    system_kind_range(kind, &start, &end);
-    if (first.len > 0) {
-        tc_buf_clear(&start);
-        system_key(&start, kind, first);
-    }
-    if (last.len > 0) {
-        tc_buf_clear(&end);
-        system_key(&end, kind, last);
-        tc_buf_append_u8(&end, 0);
-    }
+    catalog_name_range(kind, first, last, &start, &end);
     tc_err err = read_range(s, &start, &end, arena, ret_records);
     tc_buf_deinit(&start);
     tc_buf_deinit(&end);
@@ -239,7 +195,7 @@ tc_err catalog_read_page(struct catalog *s, const char *kind, struct tc_slice af
     *ret_records = (struct catalog_records){0};
     tc_err err = read_page(s, &request, &page);
     if (err == TC_OK)
-        err = add_page(arena, page, ret_records);
+        err = catalog_add_items(arena, proto_slice(page->items), ret_records);
     *ret_more = err == TC_OK && page->more;
     if (page)
         tercet__pb__range_reply__free_unpacked(page, NULL);

@@ -11,7 +11,7 @@
 #define TC_CLUSTER_CATALOG_CATALOG_H
 
 #include "base/arena.h"
-#include "engine/system/system.h"
+#include "engine/system/records.h"
 #include "rpc/peer.h"
 
 enum {
@@ -33,12 +33,6 @@ struct catalog {
     size_t members[CATALOG_MEMBERS_MAX]; /* indexes of the last known members of group 1 */
     size_t member_count;
     size_t members_tried; /* by this request, since its last search */
-};
-
-struct catalog_records {
-    struct system_record *at; /* allocated in the arena, like the records' contents */
-    size_t count;
-    size_t cap;
 };
 
 /* Start from the seeds, which are borrowed. Connections are opened when they are needed. Without

@@ -15,6 +15,7 @@ struct catalog_shared {
     void (*on_stores)(void *user, const struct catalog_stores *stores);
     void *user;
 
+    pthread_mutex_t *daemon_lock;
     pthread_mutex_t lock; /* guards `catalog` */
     struct catalog catalog;
 
@@ -25,20 +26,15 @@ struct catalog_shared {
     _Atomic bool closed;            /* further requests fail immediately */
 };
 
-void catalog_shared_init(struct catalog_shared *c, struct rpc *rpc, const char *const *seeds,
-                         size_t seed_count);
+/* A thread must hold daemon_lock when it makes a request or disconnects. That lock is released
+ * for the duration of the call, so on_stores may take it. */
+void catalog_shared_init(struct catalog_shared *c, pthread_mutex_t *daemon_lock, struct rpc *rpc,
+                         const char *const *seeds, size_t seed_count);
 /* Call it before the RPC layer stops. A zeroed struct can be freed too. */
 void catalog_shared_deinit(struct catalog_shared *c);
 /* Close the connections until they are needed again, to save their heartbeats. */
 void catalog_shared_disconnect(struct catalog_shared *c);
 
-/* See catalog_read_between, catalog_write and catalog_delete. */
-TC_MUST_USE tc_err catalog_shared_read(struct catalog_shared *c, const char *kind,
-                                       const char *first, const char *last, struct tc_arena *arena,
-                                       struct catalog_records *ret_records);
-TC_MUST_USE tc_err catalog_shared_write(struct catalog_shared *c,
-                                        const struct system_record *record, uint64_t expected);
-TC_MUST_USE tc_err catalog_shared_delete(struct catalog_shared *c, const char *kind,
-                                         struct tc_slice name, uint64_t expected);
+struct catalog_io catalog_shared_io(struct catalog_shared *c);
 
 #endif

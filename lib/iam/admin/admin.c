@@ -14,15 +14,10 @@ enum ring_change {
     RING_RESET,
 };
 
-static tc_err get_record(void *user, const char *kind, struct tc_slice name, uint64_t *ret_version,
-                         struct tc_buf *ret_data) {
-    struct tc_arena arena = {0};
-    struct system_record record;
-    const tc_err err = catalog_get(user, kind, name, &arena, &record);
-    *ret_version = record.version;
-    tc_buf_append_slice(ret_data, record.data);
-    tc_arena_deinit(&arena);
-    return err;
+static tc_err read_records(void *user, const char *kind, const char *first, const char *last,
+                           struct tc_arena *arena, struct catalog_records *ret_records) {
+    return catalog_read_between(user, kind, tc_slice_str(first), tc_slice_str(last), arena,
+                                ret_records);
 }
 
 static tc_err put_record(void *user, const struct system_record *record, uint64_t expected) {
@@ -30,7 +25,7 @@ static tc_err put_record(void *user, const struct system_record *record, uint64_
 }
 
 static void open_registry(struct registry *r, struct catalog *catalog) {
-    const struct identity_tables tables = {.get = get_record, .put = put_record, .user = catalog};
+    const struct catalog_io tables = {.read = read_records, .write = put_record, .user = catalog};
     registry_init(r, tables, crypto_random_system());
 }
 

@@ -24,8 +24,7 @@ static void free_pages(struct tc_map *pages) {
     tc_map_deinit(pages);
 }
 
-void registry_init(struct registry *r, struct identity_tables tables,
-                   struct crypto_random *random) {
+void registry_init(struct registry *r, struct catalog_io tables, struct crypto_random *random) {
     *r = (struct registry){.tables = tables, .random = random, .head = unpack_head(TC_SLICE_EMPTY)};
     TC_ASSERT(r->head != NULL);
 }
@@ -97,22 +96,23 @@ static tc_err finish_load(struct registry *r, Tercet__Pb__IdentityHead *head, tc
 }
 
 /* Returns TC_ESTALE if the page does not exist. */
-static tc_err fetch_page(struct registry *r, uint64_t id, struct tc_buf *scratch) {
+static tc_err fetch_page(struct registry *r, uint64_t id, struct tc_arena *scratch) {
     char name[REGISTRY__PAGE_NAME_BYTES];
-    uint64_t version;
-    tc_buf_clear(scratch);
-    TC_TRY(r->tables.get(r->tables.user, SYSTEM_KIND_IAM, registry__page_name(id, name), &version,
-                         scratch));
-    return version == 0 ? TC_ESTALE : registry__add_page(r, tc_buf_slice(scratch));
+    struct system_record page;
+    tc_arena_reset(scratch);
+    (void)registry__page_name(id, name);
+    TC_TRY(catalog_io_get(&r->tables, SYSTEM_KIND_IAM, name, scratch, &page));
+    return page.version == 0 ? TC_ESTALE : registry__add_page(r, page.data);
 }
 
-static tc_err load_current(struct registry *r, struct tc_buf *scratch, uint64_t *ret_version) {
-    tc_buf_clear(scratch);
-    TC_TRY(r->tables.get(r->tables.user, SYSTEM_KIND_IDENTITY, TC_SLICE_LIT(REGISTRY_HEAD_NAME),
-                         ret_version, scratch));
+static tc_err load_current(struct registry *r, struct tc_arena *scratch, uint64_t *ret_version) {
+    struct system_record record;
+    tc_arena_reset(scratch);
+    TC_TRY(catalog_io_get(&r->tables, SYSTEM_KIND_IDENTITY, REGISTRY_HEAD_NAME, scratch, &record));
+    *ret_version = record.version;
     if (*ret_version == r->head->version)
         return TC_OK;
-    Tercet__Pb__IdentityHead *head = unpack_head(tc_buf_slice(scratch));
+    Tercet__Pb__IdentityHead *head = unpack_head(record.data);
     if (head == NULL)
         return TC_ECORRUPT;
     tc_err err = head->version == *ret_version ? TC_OK : TC_ECORRUPT;
@@ -123,7 +123,7 @@ static tc_err load_current(struct registry *r, struct tc_buf *scratch, uint64_t 
     return finish_load(r, head, err);
 }
 
-static tc_err load_with_retries(struct registry *r, struct tc_buf *scratch) {
+static tc_err load_with_retries(struct registry *r, struct tc_arena *scratch) {
     uint64_t version, incomplete = 0;
     for (int i = 0; i < REFRESH_ATTEMPTS_MAX; i++) {
         const tc_err err = load_current(r, scratch, &version);
@@ -138,9 +138,9 @@ static tc_err load_with_retries(struct registry *r, struct tc_buf *scratch) {
 }
 
 tc_err registry_refresh(struct registry *r) {
-    struct tc_buf scratch = {0};
+    struct tc_arena scratch = {0};
     const tc_err err = load_with_retries(r, &scratch);
-    tc_buf_deinit(&scratch);
+    tc_arena_deinit(&scratch);
     return err;
 }
 

@@ -7,7 +7,7 @@
  * head and the pages that it lacks. Versions are partly random, so they are not reused after a
  * restore has rewound the system tables.
  *
- * All I/O goes through struct identity_tables. One thread at a time may use a registry.
+ * All I/O goes through struct catalog_io. One thread at a time may use a registry.
  */
 #ifndef TC_IAM_REGISTRY_REGISTRY_H
 #define TC_IAM_REGISTRY_REGISTRY_H
@@ -15,7 +15,7 @@
 #include "base/arena.h"
 #include "base/map.h"
 #include "crypto/random.h"
-#include "engine/system/system.h"
+#include "engine/system/records.h"
 #include "proto/identity.pb-c.h"
 
 #define REGISTRY_HEAD_NAME "head"
@@ -28,28 +28,14 @@ enum {
     REGISTRY_SWEEP_CHANGES = 64,          /* changes between two searches for unused pages */
 };
 
-/* Strongly consistent, blocking access to the system tables. A write returns TC_ESTALE if the
- * stored version is not `expected`. After any other error it may take effect, even later. */
-struct identity_tables {
-    /* Append the record's data. *ret_version is 0 if there is no such record. */
-    tc_err (*get)(void *user, const char *kind, struct tc_slice name, uint64_t *ret_version,
-                  struct tc_buf *ret_data);
-    tc_err (*put)(void *user, const struct system_record *record, uint64_t expected);
-    /* Only registry_put needs the next two. */
-    tc_err (*remove)(void *user, const char *kind, struct tc_slice name, uint64_t expected);
-    /* Append the name of each record of a kind, followed by a newline. */
-    tc_err (*list)(void *user, const char *kind, struct tc_buf *ret_names);
-    void *user;
-};
-
 struct registry {
-    struct identity_tables tables;
+    struct catalog_io tables; /* only registry_put needs `remove` */
     struct crypto_random *random;
     Tercet__Pb__IdentityHead *head; /* never NULL; its version is 0 before the first change */
     struct tc_map pages;            /* by id: the head's, and any of an unfinished refresh */
 };
 
-void registry_init(struct registry *r, struct identity_tables tables, struct crypto_random *random);
+void registry_init(struct registry *r, struct catalog_io tables, struct crypto_random *random);
 void registry_deinit(struct registry *r);
 
 /* Return the number of changes that led to a version. */

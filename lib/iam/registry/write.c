@@ -50,18 +50,20 @@ static void sweep(struct registry *r) {
     char text[REGISTRY__PAGE_NAME_BYTES];
     const struct tc_slice last = registry__page_name(r->head->version | UINT32_MAX, text);
     struct tc_map needed = {0};
-    struct tc_buf names = {0};
+    struct tc_arena arena = {0};
+    struct catalog_records pages = {0};
     for (size_t i = 0; i < r->head->n_pages; i++)
         add_name(&needed, r->head->pages[i]);
     for (size_t i = 0; i < r->head->n_recent; i++)
         add_name(&needed, r->head->recent[i]->retired_page);
-    TC_IGNORE(r->tables.list(r->tables.user, SYSTEM_KIND_IAM, &names)); /* a part is useful too */
-    for (struct tc_slice rest = tc_buf_slice(&names); rest.len > 0;) {
-        const struct tc_slice name = tc_slice_cut(&rest, '\n');
+    /* A part of the list is useful too. */
+    TC_IGNORE(r->tables.read(r->tables.user, SYSTEM_KIND_IAM, "", "", &arena, &pages));
+    for (size_t i = 0; i < pages.count; i++) {
+        const struct tc_slice name = pages.at[i].name;
         if (tc_slice_cmp(name, last) <= 0 && !tc_map_get(&needed, name))
             delete_page(r, name);
     }
-    tc_buf_deinit(&names);
+    tc_arena_deinit(&arena);
     tc_map_deinit(&needed);
 }
 
@@ -100,7 +102,7 @@ static tc_err commit(struct registry *r, struct draft *d) {
     const struct system_record record = head_record(d, &d->arena);
     if (record.data.len > REGISTRY_ITEM_BYTES_MAX || record.version <= r->head->version)
         return TC_ELIMIT;
-    const tc_err err = r->tables.put(r->tables.user, &record, r->head->version);
+    const tc_err err = r->tables.write(r->tables.user, &record, r->head->version);
     if (err == TC_ESTALE)
         return err;
     if (err != TC_OK)
@@ -195,7 +197,7 @@ static tc_err write_page(struct registry *r, struct draft *d,
                                          .data = proto_arena_pack(&d->arena, &page->base)};
     if (record.data.len > REGISTRY_ITEM_BYTES_MAX)
         return TC_ELIMIT;
-    if (r->tables.put(r->tables.user, &record, /* expected= */ 0) != TC_OK)
+    if (r->tables.write(r->tables.user, &record, /* expected= */ 0) != TC_OK)
         return TC_EUNAVAILABLE; /* no head refers to the page, so its outcome does not matter */
     d->head->pages = proto_arena_grow(&d->arena, d->head->pages, d->head->n_pages, sizeof page->id);
     d->head->pages[d->head->n_pages++] = page->id;

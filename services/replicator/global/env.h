@@ -1,13 +1,13 @@
 /* The I/O, clocks and randomness of the replication service (replicator/global/service.h).
  *
  * The caller holds one lock around every call into services/replicator/global, and around every
- * `done` callback. Only the functions of global_task_env block, and they release that lock
- * meanwhile. */
+ * `done` callback. Only the functions of global_task_env and of a task's catalog block, and they
+ * release that lock meanwhile. */
 #ifndef TC_REPLICATOR_GLOBAL_ENV_H
 #define TC_REPLICATOR_GLOBAL_ENV_H
 
 #include "base/arena.h"
-#include "engine/system/system.h"
+#include "engine/system/records.h"
 #include "proto/region.pb-c.h"
 
 /* Called exactly once, also during a shutdown, and never inside the function that sends. The
@@ -58,20 +58,8 @@ struct global_env {
     void *user;
 };
 
-struct global_records {
-    struct system_record *at;
-    size_t count;
-};
-
 /* The blocking functions. `user` is that of the task. */
 struct global_task_env {
-    /* Read consistently the records whose names are in [first, last]. An empty name is no bound. */
-    tc_err (*read_records)(void *user, const char *kind, const char *first, const char *last,
-                           struct tc_arena *arena, struct global_records *ret_records);
-    /* Write or delete the record if it has the expected version; 0 means absent. Errors include
-     * TC_ESTALE. */
-    tc_err (*write_record)(void *user, const struct system_record *record, uint64_t expected);
-    tc_err (*delete_record)(void *user, const char *kind, struct tc_slice name, uint64_t expected);
     /* Block until `resume` is called for this task. It may return earlier. */
     void (*suspend)(void *user);
     void (*resume)(void *user); /* does not block */

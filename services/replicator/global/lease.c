@@ -26,7 +26,7 @@ static void reassign_tables(struct global_service *s) {
 
 tc_err global__renew_lease(struct global_task *t) {
     struct global_service *s = t->service;
-    struct global_records leases = {0};
+    struct catalog_records leases = {0};
     struct system_record own = {.kind = TC_SLICE_LIT(SYSTEM_KIND_REPLICATOR),
                                 .name = tc_slice_str(s->options.node)};
     TC_TRY(global__read_records(t, SYSTEM_KIND_REPLICATOR, "", "", &leases));

@@ -16,7 +16,7 @@ enum {
 
 /* A table lacks its progress record if a replicator stopped just after making it global. */
 static tc_err discover_tables(struct global_task *t) {
-    struct global_records records = {0};
+    struct catalog_records records = {0};
     TC_TRY(global__read_records(t, SYSTEM_KIND_TABLE, "", "", &records));
     for (size_t i = 0; i < records.count; i++) {
         const struct tc_slice data = records.at[i].data;
@@ -44,7 +44,7 @@ static void note_progress(struct global_task *t, const struct system_record *rec
 
 tc_err global_poll(struct global_task *t) {
     struct global_service *s = t->service;
-    struct global_records records = {0};
+    struct catalog_records records = {0};
     const size_t instances_before = membership_count(&s->peers);
     TC_TRY(global__renew_lease(t));
     if (membership_count(&s->peers) < instances_before)

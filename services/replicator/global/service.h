@@ -30,6 +30,7 @@ struct global_task {
     struct global_service *service;
     const struct global_task_env *env;
     void *user;
+    struct catalog_io catalog; /* other tasks may run during its calls */
     struct tc_arena arena;
     char problem[512];
 };

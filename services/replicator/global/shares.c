@@ -34,7 +34,7 @@ tc_err global__read_checkpoint(struct global_task *t, uint64_t global_id, uint32
 tc_err global__delete_checkpoints(struct global_task *t, uint64_t global_id) {
     const struct record_name first = checkpoint_name(global_id, 0),
                              last = checkpoint_name(global_id, UINT32_MAX);
-    struct global_records records = {0};
+    struct catalog_records records = {0};
     TC_TRY(global__read_records(t, SYSTEM_KIND_LINK, first.text, last.text, &records));
     for (size_t i = 0; i < records.count; i++)
         TC_TRY(global__delete_record(t, SYSTEM_KIND_LINK, &records.at[i]));

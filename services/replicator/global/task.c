@@ -36,14 +36,14 @@ static tc_err explain_catalog(struct global_task *t, tc_err err) {
 }
 
 tc_err global__read_records(struct global_task *t, const char *kind, const char *first,
-                            const char *last, struct global_records *ret_records) {
+                            const char *last, struct catalog_records *ret_records) {
     return explain_catalog(
-        t, t->env->read_records(t->user, kind, first, last, &t->arena, ret_records));
+        t, t->catalog.read(t->catalog.user, kind, first, last, &t->arena, ret_records));
 }
 
 tc_err global__get_record(struct global_task *t, const char *kind, const char *name,
                           struct system_record *ret_record) {
-    struct global_records found = {0};
+    struct catalog_records found = {0};
     *ret_record = (struct system_record){.kind = tc_slice_str(kind),
                                          .name = tc_arena_dup(&t->arena, tc_slice_str(name))};
     TC_TRY(global__read_records(t, kind, name, name, &found));
@@ -59,7 +59,7 @@ tc_err global__put_record(struct global_task *t, struct system_record *record, u
     struct system_record next = *record;
     next.version = version;
     next.data = proto_arena_pack(&t->arena, message);
-    TC_TRY(explain_catalog(t, t->env->write_record(t->user, &next, record->version)));
+    TC_TRY(explain_catalog(t, t->catalog.write(t->catalog.user, &next, record->version)));
     *record = next;
     return TC_OK;
 }
@@ -75,7 +75,8 @@ tc_err global__delete_record(struct global_task *t, const char *kind,
                              const struct system_record *record) {
     if (record->version == 0)
         return TC_OK;
-    return explain_catalog(t, t->env->delete_record(t->user, kind, record->name, record->version));
+    return explain_catalog(t,
+                           t->catalog.remove(t->catalog.user, kind, record->name, record->version));
 }
 
 /* ---- calls */

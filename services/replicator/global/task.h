@@ -22,7 +22,7 @@ TC_MUST_USE tc_err global__pause(struct global_task *t, uint64_t ms);
 /* ---- system records */
 
 TC_MUST_USE tc_err global__read_records(struct global_task *t, const char *kind, const char *first,
-                                        const char *last, struct global_records *ret_records);
+                                        const char *last, struct catalog_records *ret_records);
 /* If the record does not exist, the result has version 0 and no data. */
 TC_MUST_USE tc_err global__get_record(struct global_task *t, const char *kind, const char *name,
                                       struct system_record *ret_record);

@@ -28,10 +28,11 @@ static tc_err reject(struct identity__call *c, enum iam_error error, const char 
 
 static tc_err read_version(struct identity *id, const char *kind, const char *name,
                            uint64_t *ret_version) {
-    const struct identity_tables *t = &id->registry.tables;
-    struct tc_buf data = {0};
-    const tc_err err = t->get(t->user, kind, tc_slice_str(name), ret_version, &data);
-    tc_buf_deinit(&data);
+    struct tc_arena arena = {0};
+    struct system_record record;
+    const tc_err err = catalog_io_get(&id->registry.tables, kind, name, &arena, &record);
+    *ret_version = record.version;
+    tc_arena_deinit(&arena);
     return err;
 }
 

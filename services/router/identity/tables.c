@@ -1,6 +1,5 @@
 #include "router/identity/tables.h"
 
-#include "base/reader.h"
 #include "daemon/worker.h"
 #include "proto/arena.h"
 
@@ -63,21 +62,15 @@ static void request_deinit(struct request *q) {
     tc_arena_deinit(&q->arena);
 }
 
-static tc_err decode(struct tc_slice item, struct system_record *ret_record) {
-    return item_check(item) == TC_OK ? system_decode(item, ret_record) : TC_ECORRUPT;
-}
-
-static tc_err get_record(void *user, const char *kind, struct tc_slice name, uint64_t *ret_version,
-                         struct tc_buf *ret_data) {
+static tc_err get_record(void *user, const char *kind, struct tc_slice name, struct tc_arena *arena,
+                         struct catalog_records *records) {
     struct request q;
-    struct system_record record = {0};
     request_init(&q, user, TERCET__PB__ITEM_OP__ITEM_GET, kind, name);
     tc_err err = send_and_wait(&q, daemon_now_ns() + READ_NS);
     const Tercet__Pb__ItemReply *reply = q.reply;
-    if (reply && reply->found)
-        err = decode(proto_slice(reply->new_item), &record);
-    *ret_version = record.version;
-    tc_buf_append_slice(ret_data, record.data);
+    if (reply && reply->found &&
+        catalog_add_item(arena, proto_slice(reply->new_item), records) != TC_OK)
+        err = TC_ECORRUPT;
     request_deinit(&q);
     return err;
 }
@@ -113,24 +106,24 @@ static tc_err remove_record(void *user, const char *kind, struct tc_slice name, 
     return write_item(user, kind, name, TC_SLICE_EMPTY, expected);
 }
 
-/* Append the names in a response and advance the cursor. Returns TC_EEND after the last name. */
-static tc_err add_names(const Tercet__Pb__RangeReply *reply, struct tc_buf *after,
-                        struct tc_buf *names) {
-    for (struct tc_reader r = tc_reader(proto_slice(reply->items)); !tc_reader_at_end(&r);) {
-        struct system_record record;
-        TC_TRY(decode(tc_reader_lenbytes(&r), &record));
-        tc_buf_printf(names, "%.*s\n", TC_SLICE_ARGS(record.name));
-    }
+/* Append the records in a response and advance the cursor. Returns TC_EEND after the last one. */
+static tc_err add_page(const Tercet__Pb__RangeReply *reply, struct tc_buf *after,
+                       struct tc_arena *arena, struct catalog_records *records) {
+    TC_TRY(catalog_add_items(arena, proto_slice(reply->items), records));
     return reply->more ? system_page_next(after, proto_slice(reply->last_key)) : TC_EEND;
 }
 
-static tc_err list_records(void *user, const char *kind, struct tc_buf *ret_names) {
+static tc_err read_records(void *user, const char *kind, const char *first, const char *last,
+                           struct tc_arena *arena, struct catalog_records *ret_records) {
+    *ret_records = (struct catalog_records){0};
+    if (first[0] != '\0' && strcmp(first, last) == 0)
+        return get_record(user, kind, tc_slice_str(first), arena, ret_records);
     struct tc_buf after = {0}, end = {0};
     tc_err err = TC_OK;
     while (err == TC_OK) {
         struct request q = {.tables = user, .call.kind = ROUTE_RANGE};
         Tercet__Pb__RangeRequest *range = &q.call.request.range;
-        system_kind_range(kind, &q.key, &end);
+        catalog_name_range(kind, tc_slice_str(first), tc_slice_str(last), &q.key, &end);
         tercet__pb__range_request__init(range);
         range->start = proto_bytes(tc_buf_slice(&q.key));
         range->end = proto_bytes(tc_buf_slice(&end));
@@ -139,7 +132,7 @@ static tc_err list_records(void *user, const char *kind, struct tc_buf *ret_name
         range->max_bytes = API_RESPONSE_PAGE_BYTES_MAX;
         err = send_and_wait(&q, q.tables->write_deadline_ns); /* only writers list */
         if (q.reply)
-            err = add_names(q.reply, &after, ret_names);
+            err = add_page(q.reply, &after, arena, ret_records);
         tc_buf_deinit(&end);
         request_deinit(&q);
     }
@@ -147,11 +140,11 @@ static tc_err list_records(void *user, const char *kind, struct tc_buf *ret_name
     return err == TC_EEND ? TC_OK : err;
 }
 
-struct identity_tables identity_route_init(struct identity_route *t, struct route *route) {
+struct catalog_io identity_route_init(struct identity_route *t, struct route *route) {
     *t = (struct identity_route){.route = route};
     pthread_mutex_init(&t->lock, NULL);
     pthread_cond_init(&t->responded, NULL);
-    return (struct identity_tables){get_record, put_record, remove_record, list_records, t};
+    return (struct catalog_io){read_records, put_record, remove_record, t};
 }
 
 void identity_route_deinit(struct identity_route *t) {

@@ -15,7 +15,7 @@ struct identity_route {
     pthread_cond_t responded;
 };
 
-struct identity_tables identity_route_init(struct identity_route *t, struct route *route);
+struct catalog_io identity_route_init(struct identity_route *t, struct route *route);
 void identity_route_deinit(struct identity_route *t);
 
 #endif

@@ -119,7 +119,8 @@ static tc_err check_shards(struct check *c) {
     uint64_t n = 0;
     for (const struct stream_shard *next; (next = stream_state_after(state, n)) != NULL;) {
         n = next->number;
-        struct stream_task step = {.service = t->service, .env = t->env, .user = t->user};
+        struct stream_task step = {
+            .service = t->service, .env = t->env, .user = t->user, .catalog = t->catalog};
         struct stream_shard shard;
         tc_err err = TC_OK;
         c->task = &step; /* with its own arena, because a table may have thousands of shards */
@@ -157,14 +158,14 @@ static tc_err update_table(struct check *c, Tercet__Pb__CaptureState state) {
 
 static tc_err delete_journal(struct check *c, uint64_t through) {
     struct stream_task *t = c->task;
-    struct stream_records old = {0};
+    struct catalog_records old = {0};
     const struct stream_name first = stream_journal_name(&c->stream->name, 1);
     const struct stream_name last = stream_journal_name(&c->stream->name, through);
     if (through > 0)
         TC_TRY(stream__read_records(t, SYSTEM_KIND_SHARD, first.text, last.text, &old));
     for (size_t i = 0; i < old.count; i++)
-        TC_TRY(
-            t->env->delete_record(t->user, SYSTEM_KIND_SHARD, old.at[i].name, old.at[i].version));
+        TC_TRY(t->catalog.remove(t->catalog.user, SYSTEM_KIND_SHARD, old.at[i].name,
+                                 old.at[i].version));
     return TC_OK;
 }
 
@@ -178,8 +179,8 @@ static tc_err finish_check(struct check *c) {
     TC_TRY(update_table(c, state));
     TC_TRY(delete_journal(c, deleted_through));
     if (over)
-        TC_TRY(t->env->delete_record(t->user, SYSTEM_KIND_STREAM, tc_slice_str(s->name.text),
-                                     version));
+        TC_TRY(t->catalog.remove(t->catalog.user, SYSTEM_KIND_STREAM, tc_slice_str(s->name.text),
+                                 version));
     return state == STREAM_ENABLED || state == STREAM_DISABLED ? TC_OK : TC_EPENDING;
 }
 

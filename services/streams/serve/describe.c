@@ -18,7 +18,7 @@ static size_t limit_of(uint32_t requested) {
 tc_err stream_list(struct stream_task *t, const Tercet__Pb__ListStreamsRequest *request,
                    Tercet__Pb__ListStreamsReply *reply) {
     struct stream_name first = {""}, last = {""}, after = {""};
-    struct stream_records found;
+    struct catalog_records found;
     if (request->after)
         first = after = stream_name(request->after->table, request->after->capture_id);
     if (request->table[0]) {

@@ -7,22 +7,10 @@
 
 #include "base/arena.h"
 #include "engine/archive/manifest.h"
-#include "engine/system/system.h"
+#include "engine/system/records.h"
 #include "proto/stream.pb-c.h"
 
-struct stream_records {
-    struct system_record *at;
-    size_t count;
-};
-
 struct stream_env {
-    /* Read consistently the records whose names are in [first, last]. An empty name is no bound. */
-    tc_err (*read_records)(void *user, const char *kind, const char *first, const char *last,
-                           struct tc_arena *arena, struct stream_records *ret_records);
-    /* Write the record if its stored version is one lower. Errors include TC_ESTALE. */
-    tc_err (*write_record)(void *user, const struct system_record *record);
-    tc_err (*delete_record)(void *user, const char *kind, struct tc_slice name, uint64_t version);
-
     /* Call ReadLog, and append the response even after an error. */
     tc_err (*read_log)(void *user, const Tercet__Pb__Member *member,
                        const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply);

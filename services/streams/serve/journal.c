@@ -76,7 +76,7 @@ tc_err stream__read_table(struct stream_task *t, const struct stream *stream,
 /* ---- refreshing */
 
 static tc_err read_journal(struct stream_task *t, const struct stream *stream, uint64_t from,
-                           struct stream_records *ret_records) {
+                           struct catalog_records *ret_records) {
     const struct stream_name first = stream_journal_name(&stream->name, from);
     const struct stream_name last = stream_journal_name(&stream->name, JOURNAL_NUMBER_MAX);
     return stream__read_records(t, SYSTEM_KIND_SHARD, first.text, last.text, ret_records);
@@ -101,7 +101,7 @@ static tc_err apply_records(struct stream_task *t, struct stream *stream,
 static tc_err follow_journal(struct stream_task *t, struct stream *stream,
                              uint64_t deleted_through) {
     struct stream_state *state = &stream->state;
-    struct stream_records found;
+    struct catalog_records found;
     if (state->deleted_through == deleted_through && state->last_record > deleted_through) {
         TC_TRY(read_journal(t, stream, state->last_record, &found));
         if (found.count > 0 && tc_hash64(found.at[0].data, 0) == stream->last_hash)

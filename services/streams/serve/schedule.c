@@ -90,7 +90,7 @@ static void maintain_stream(struct stream_task *t, const char *table, uint64_t c
 }
 
 tc_err stream_discover(struct stream_task *t) {
-    struct stream_records found;
+    struct catalog_records found;
     const uint64_t now_ms = stream__mono_ms(t);
     stream_cache_sweep(&t->service->cache, now_ms - min_u64(now_ms, GROUP_UNUSED_MS));
     TC_TRY(stream__read_records(t, SYSTEM_KIND_STREAM, "", "", &found));

@@ -118,18 +118,15 @@ void *stream__copy(struct stream_task *t, const ProtobufCMessage *message) {
 }
 
 tc_err stream__read_records(struct stream_task *t, const char *kind, const char *first,
-                            const char *last, struct stream_records *ret_records) {
-    tc_err err = t->env->read_records(t->user, kind, first, last, &t->arena, ret_records);
+                            const char *last, struct catalog_records *ret_records) {
+    tc_err err = t->catalog.read(t->catalog.user, kind, first, last, &t->arena, ret_records);
     return err == TC_OK ? TC_OK : STREAM_FAIL(t, TC_EUNAVAILABLE, "cannot read the system tables");
 }
 
 tc_err stream__get_record(struct stream_task *t, const char *kind, const char *name,
                           struct system_record *ret_record) {
-    struct stream_records found = {0};
-    if (name[0] != '\0' && strlen(name) <= SYSTEM_NAME_BYTES_MAX)
-        TC_TRY(stream__read_records(t, kind, name, name, &found));
-    *ret_record = found.count > 0 ? found.at[0] : (struct system_record){0};
-    return TC_OK;
+    tc_err err = catalog_io_get(&t->catalog, kind, name, &t->arena, ret_record);
+    return err == TC_OK ? TC_OK : STREAM_FAIL(t, TC_EUNAVAILABLE, "cannot read the system tables");
 }
 
 tc_err stream__get_placement(struct stream_task *t, uint64_t group_id,
@@ -145,7 +142,7 @@ tc_err stream__write_record(struct stream_task *t, const char *kind, const char 
     proto_append(&packed, message);
     const struct system_record record = {tc_slice_str(kind), tc_slice_str(name), expected + 1,
                                          tc_buf_slice(&packed)};
-    tc_err err = t->env->write_record(t->user, &record);
+    tc_err err = t->catalog.write(t->catalog.user, &record, expected);
     tc_buf_deinit(&packed);
     return err == TC_OK ? TC_OK : STREAM_FAIL(t, err, "cannot write to the system tables");
 }

@@ -35,7 +35,8 @@ struct stream_stats {
 struct stream_task {
     struct stream_service *service;
     const struct stream_env *env;
-    void *user; /* for `env` */
+    void *user;                /* for `env` */
+    struct catalog_io catalog; /* other tasks may run during its calls */
     struct tc_arena arena;
     char problem[512];
 };

@@ -72,7 +72,7 @@ TC_MUST_USE tc_err stream__get_record(struct stream_task *t, const char *kind, c
 TC_MUST_USE tc_err stream__get_placement(struct stream_task *t, uint64_t group_id,
                                          struct system_record *ret_record);
 TC_MUST_USE tc_err stream__read_records(struct stream_task *t, const char *kind, const char *first,
-                                        const char *last, struct stream_records *ret_records);
+                                        const char *last, struct catalog_records *ret_records);
 /* Errors include TC_ESTALE: the stored version is not `expected`. */
 TC_MUST_USE tc_err stream__write_record(struct stream_task *t, const char *kind, const char *name,
                                         uint64_t expected, const ProtobufCMessage *message);

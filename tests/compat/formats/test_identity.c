@@ -17,9 +17,9 @@ static void test_image(void **state) {
     struct crypto_random_seeded seeded;
     struct registry writer, reader;
     struct tc_buf image = {0};
-    registry_init(&writer, (struct identity_tables){.put = accept_write},
+    registry_init(&writer, (struct catalog_io){.write = accept_write},
                   crypto_random_seeded(&seeded, 1));
-    registry_init(&reader, (struct identity_tables){0}, NULL);
+    registry_init(&reader, (struct catalog_io){0}, NULL);
     OK(registry_put_ring(&writer, TC_SLICE_LIT("ring")));
     OK(registry_put(&writer, TC_SLICE_LIT("a"), TC_SLICE_LIT("first")));
     OK(registry_put(&writer, TC_SLICE_LIT("b"), TC_SLICE_LIT("second")));

@@ -10,8 +10,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct mirror memds = {0};
     struct registry first, second;
     struct tc_buf out = {0};
-    registry_init(&first, (struct identity_tables){0}, NULL);
-    registry_init(&second, (struct identity_tables){0}, NULL);
+    registry_init(&first, (struct catalog_io){0}, NULL);
+    registry_init(&second, (struct catalog_io){0}, NULL);
     if (mirror_serve(&memds, tc_slice(data, len), 1000, &out) == TC_OK &&
         registry_import(&first, tc_buf_slice(&memds.image)) == TC_OK) {
         tc_buf_clear(&out);

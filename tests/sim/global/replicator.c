@@ -38,11 +38,11 @@ static tc_err reach_records(struct worker *w) {
 }
 
 static tc_err read_records(void *user, const char *kind, const char *first, const char *last,
-                           struct tc_arena *arena, struct global_records *ret_records) {
+                           struct tc_arena *arena, struct catalog_records *ret_records) {
     struct worker *w = user;
     const struct records *all = &w->replicator->region->now.records;
     const struct tc_slice wanted = tc_slice_str(kind);
-    struct global_records found = {0};
+    struct catalog_records found = {0};
     for (const struct system_record *r = all->at; r < all->at + all->count; r++) {
         if (!tc_slice_eq(r->kind, wanted) || tc_slice_cmp(r->name, tc_slice_str(first)) < 0 ||
             (last[0] != 0 && tc_slice_cmp(r->name, tc_slice_str(last)) > 0))
@@ -78,13 +78,14 @@ static void resume(void *user) {
 }
 
 static struct global_task *begin_work(struct worker *w, struct replicator *p) {
-    static const struct global_task_env env = {.read_records = read_records,
-                                               .write_record = write_record,
-                                               .delete_record = delete_record,
-                                               .suspend = suspend,
-                                               .resume = resume,
-                                               .pause = pause_task};
-    *w = (struct worker){p, task_self(), {.service = p->service, .env = &env, .user = w}};
+    static const struct global_task_env env = {
+        .suspend = suspend, .resume = resume, .pause = pause_task};
+    *w = (struct worker){p,
+                         task_self(),
+                         {.service = p->service,
+                          .env = &env,
+                          .user = w,
+                          .catalog = {read_records, write_record, delete_record, w}}};
     return &w->work;
 }
 

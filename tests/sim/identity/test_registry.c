@@ -143,13 +143,22 @@ static bool travel(struct router *r) {
     return !r->crashed && !fault();
 }
 
-static tc_err get_record(void *user, const char *kind, struct tc_slice name, uint64_t *ret_version,
-                         struct tc_buf *ret_data) {
-    (void)kind;
+static tc_err read_records(void *user, const char *kind, const char *first, const char *last,
+                           struct tc_arena *arena, struct catalog_records *ret_records) {
+    CHECK(strcmp(first, last) == 0); /* one record, or all pages */
     if (!travel(user))
         return TC_EUNAVAILABLE;
-    *ret_version = find_row(name)->version;
-    tc_buf_append_slice(ret_data, tc_blob_slice(find_row(name)->data));
+    struct catalog_records found = {
+        .at = tc_arena_alloc(arena, (first[0] ? 1 : ROWS_MAX) * sizeof *found.at)};
+    for (size_t i = 0; i < ROWS_MAX; i++) {
+        const char *name = w.rows[i].name;
+        if (w.rows[i].version != 0 &&
+            (first[0] ? strcmp(name, first) == 0 : strcmp(name, REGISTRY_HEAD_NAME) != 0))
+            found.at[found.count++] = (struct system_record){
+                tc_slice_str(kind), tc_arena_dup(arena, tc_slice_str(name)), w.rows[i].version,
+                tc_arena_dup(arena, tc_blob_slice(w.rows[i].data))};
+    }
+    *ret_records = found;
     return TC_OK;
 }
 
@@ -174,16 +183,6 @@ static tc_err put_record(void *user, const struct system_record *record, uint64_
 static tc_err remove_record(void *user, const char *kind, struct tc_slice name, uint64_t expected) {
     return put_record(user, &(struct system_record){.kind = tc_slice_str(kind), .name = name},
                       expected);
-}
-
-static tc_err list_pages(void *user, const char *kind, struct tc_buf *ret_names) {
-    (void)kind;
-    if (!travel(user))
-        return TC_EUNAVAILABLE;
-    for (size_t i = 0; i < ROWS_MAX; i++)
-        if (w.rows[i].version != 0 && strcmp(w.rows[i].name, REGISTRY_HEAD_NAME) != 0)
-            tc_buf_printf(ret_names, "%s\n", w.rows[i].name);
-    return TC_OK;
 }
 
 /* ---- routers */
@@ -232,7 +231,7 @@ static bool change(struct router *r) {
 }
 
 static void start_router(struct router *r) {
-    const struct identity_tables tables = {get_record, put_record, remove_record, list_pages, r};
+    const struct catalog_io tables = {read_records, put_record, remove_record, r};
     registry_deinit(&r->registry);
     registry_init(&r->registry, tables, &w.random.random);
     r->crashed = false;

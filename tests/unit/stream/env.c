@@ -49,9 +49,10 @@ void record_delete(struct record *r) {
 }
 
 static tc_err read_records(void *user, const char *kind, const char *first, const char *last,
-                           struct tc_arena *arena, struct stream_records *ret) {
+                           struct tc_arena *arena, struct catalog_records *ret) {
     (void)user;
-    *ret = (struct stream_records){tc_arena_alloc(arena, world.record_count * sizeof *ret->at), 0};
+    *ret =
+        (struct catalog_records){.at = tc_arena_alloc(arena, world.record_count * sizeof *ret->at)};
     for (const struct record *r = world.records; r < world.records + world.record_count; r++)
         if (r->kind[1] == kind[1] && strcmp(r->kind, kind) == 0 && strcmp(r->name, first) >= 0 &&
             (last[0] == '\0' || strcmp(r->name, last) <= 0))
@@ -61,12 +62,12 @@ static tc_err read_records(void *user, const char *kind, const char *first, cons
     return world.catalog_down ? TC_EUNAVAILABLE : yield();
 }
 
-static tc_err write_record(void *user, const struct system_record *record) {
+static tc_err write_record(void *user, const struct system_record *record, uint64_t expected) {
     const char *kind = (const char *)record->kind.data;
     (void)user;
     TC_TRY(yield());
     const struct record *r = record_find(kind, record->name);
-    if ((r ? r->version : 0) != record->version - 1)
+    if ((r ? r->version : 0) != expected)
         return TC_ESTALE;
     record_put(kind, record->name, record->data);
     return yield();
@@ -237,12 +238,14 @@ void daemon_restart(struct daemon *d) {
 }
 
 struct stream_task task_begin(struct daemon *d) {
-    static const struct stream_env env = {
-        read_records, write_record, delete_record, read_log,         load_manifest,
-        read_segment, cluster_ms,   mono_ms,       mono_ms,          pause_ms,
-        wake,         report_cut,   report_gap,    system_generation};
+    static const struct stream_env env = {read_log,   load_manifest, read_segment,     cluster_ms,
+                                          mono_ms,    mono_ms,       pause_ms,         wake,
+                                          report_cut, report_gap,    system_generation};
     d->busy = true;
-    return (struct stream_task){.service = d->service, .env = &env, .user = d};
+    return (struct stream_task){.service = d->service,
+                                .env = &env,
+                                .user = d,
+                                .catalog = {read_records, write_record, delete_record, d}};
 }
 
 void task_end(struct stream_task *t) {

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 
 static tc_err add_other_tables(struct global_replica *r, struct schema_usage *total) {
-    struct global_records tables;
+    struct catalog_records tables;
     TC_TRY(global__read_records(r->task, SYSTEM_KIND_TABLE, "", "", &tables));
     for (size_t i = 0; i < tables.count; i++)
         if (!tc_slice_eq(tables.at[i].name, tc_slice_str(r->name)) &&

@@ -91,7 +91,7 @@ static int set_up(void **state) {
     (void)state;
     f = (struct fixture){0};
     f.ring = crypto_ring_new(CRYPTO_RING_IDENTITY, crypto_random_seeded(&f.seeded, 1));
-    registry_init(&f.registry, (struct identity_tables){.put = accept_write}, &f.seeded.random);
+    registry_init(&f.registry, (struct catalog_io){.write = accept_write}, &f.seeded.random);
     OK(registry_put_ring(&f.registry, TC_SLICE_LIT("first ring")));
     unwrap_ring();
     return 0;
