@@ -135,30 +135,26 @@ static void print_table(const struct groups *g, const Tercet__Pb__TableDescripto
         print_index(g, d, d->indexes[i]);
 }
 
-static bool is_internal_table(const struct system_record *r) {
-    return tc_slice_has_prefix(r->name, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX));
+static bool is_internal_table(struct tc_slice name) {
+    return tc_slice_has_prefix(name, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX));
 }
 
-static void print_tables(const struct records *r, const struct groups *g, bool json) {
+static void print_tables(struct records *r, const struct groups *g, bool json) {
+    struct catalog_tables tables;
+    if (catalog_decode_tables(&r->tables, &r->arena, &tables) != TC_OK)
+        fprintf(stderr, "tercet tables: the record of table '%s' is damaged\n", tables.damaged);
     if (json)
         emit_array(NULL);
     else
         printf("%-32s %10s %-9s %6s %6s %9s %12s %6s %6s %8s\n", "TABLE", "ID", "STATUS", "GROUPS",
                "LED", "ITEMS", "BYTES", "SCHEMA", "DONE", "OUTBOX");
-    for (size_t i = 0; i < r->tables.count; i++) {
-        struct tc_slice data = r->tables.at[i].data;
-        if (!options.all && is_internal_table(&r->tables.at[i]))
-            continue;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        if (d == NULL)
+    for (size_t i = 0; i < tables.count; i++) {
+        if (!options.all && is_internal_table(tables.names[i]))
             continue;
         if (json)
-            print_table_json(g, d);
+            print_table_json(g, tables.at[i]);
         else
-            print_table(g, d);
-
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+            print_table(g, tables.at[i]);
     }
     if (json)
         emit_end();

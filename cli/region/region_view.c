@@ -33,14 +33,11 @@ static tc_err read_peers(struct region_view *v) {
 }
 
 static tc_err read_records(struct region_view *v) {
-    const struct catalog_records *all = &v->view.records.tables;
-    v->tables =
-        (Tercet__Pb__TableDescriptor **)tc_arena_calloc(&v->arena, all->count + 1, sizeof(void *));
-    for (size_t i = 0; i < all->count; i++) {
-        Tercet__Pb__TableDescriptor *d = proto_arena_unpack(
-            &v->arena, &tercet__pb__table_descriptor__descriptor, all->at[i].data);
-        if (d == NULL)
-            return TC_ECORRUPT;
+    struct catalog_tables tables;
+    TC_TRY(catalog_decode_tables(&v->view.records.tables, &v->arena, &tables));
+    v->tables = tables.at; /* filtered in place */
+    for (size_t i = 0; i < tables.count; i++) {
+        Tercet__Pb__TableDescriptor *d = tables.at[i];
         if (d->global && d->global->stage != TERCET__PB__GLOBAL_STAGE__STAGE_DISSOLVING)
             v->tables[v->table_count++] = d;
     }

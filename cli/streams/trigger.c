@@ -83,13 +83,15 @@ static int list_triggers(const struct catalog_records *all, bool json) {
 }
 
 /* Without its endpoint, a Kinesis destination would stay ACTIVE and deliver nothing. */
-static bool check_unused(const struct catalog_records *tables, const char *name) {
+static bool check_unused(const struct catalog_records *records, const char *name) {
     bool used = false;
-    for (size_t i = 0; i < tables->count && !used; i++) {
-        const struct tc_slice data = tables->at[i].data;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        for (size_t k = 0; d && k < d->n_captures; k++)
+    struct tc_arena arena = {0};
+    struct catalog_tables tables;
+    if (catalog_decode_tables(records, &arena, &tables) != TC_OK)
+        fprintf(stderr, "tercet trigger: the record of table '%s' is damaged\n", tables.damaged);
+    for (size_t i = 0; i < tables.count && !used; i++) {
+        const Tercet__Pb__TableDescriptor *d = tables.at[i];
+        for (size_t k = 0; k < d->n_captures; k++)
             used |= schema_wants_capture(d, d->captures[k]) &&
                     strcmp(d->captures[k]->kinesis_arn, name) == 0;
         if (used)
@@ -97,8 +99,8 @@ static bool check_unused(const struct catalog_records *tables, const char *name)
                     "tercet trigger: table '%s' uses this destination; call "
                     "DisableKinesisStreamingDestination first\n",
                     d->name);
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
     }
+    tc_arena_deinit(&arena);
     return !used;
 }
 

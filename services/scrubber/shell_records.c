@@ -18,19 +18,20 @@ static void forget_global_tables(struct records *r) {
     r->global_tables = (struct tc_map){0};
 }
 
-static void list_global_tables(struct records *r, const struct catalog_records *tables) {
+static tc_err list_global_tables(struct records *r, const struct catalog_records *all,
+                                 struct tc_arena *arena) {
+    struct catalog_tables tables;
+    const tc_err err = catalog_decode_tables(all, arena, &tables);
     forget_global_tables(r);
-    for (size_t i = 0; i < tables->count; i++) {
-        const struct tc_slice data = tables->at[i].data;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        if (d && d->global) {
+    for (size_t i = 0; i < tables.count; i++) {
+        const Tercet__Pb__TableDescriptor *d = tables.at[i];
+        if (d->global) {
             char *name = strdup(d->name);
             TC_ASSERT(name != NULL);
             free(tc_map_put(&r->global_tables, tc_map_u64_key(&d->table_id), name));
         }
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
     }
+    return err;
 }
 
 const char *records_global_table(const struct records *r, uint64_t table_id) {
@@ -56,7 +57,7 @@ static tc_err read_retention(struct records *r, struct catalog *c, struct tc_are
         struct catalog_records all = {0};
         TC_TRY(catalog_read(c, *kind, arena, &all));
         if (strcmp(*kind, SYSTEM_KIND_TABLE) == 0)
-            list_global_tables(r, &all);
+            TC_TRY(list_global_tables(r, &all, arena));
         for (size_t i = 0; i < all.count; i++)
             TC_TRY(retention_add_record(&r->retention, *kind, all.at[i].data));
     }

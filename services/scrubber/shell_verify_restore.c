@@ -171,27 +171,15 @@ static tc_err record_backup(struct round *r, struct subject *s, const struct res
 
 /* Return TC_ESTALE if the point has left the window: it may have been trimmed during the test. */
 static tc_err check_in_window(struct round *r, const struct subject *s, uint64_t at_ms) {
-    struct catalog_records tables = {0};
-    struct tc_arena arena;
+    struct tc_arena arena = {0};
+    Tercet__Pb__TableDescriptor *d;
     uint64_t first_ms = 0, last_ms = 0;
-    bool inside = false;
-    tc_arena_init(&arena, RECORDS_BYTES_MAX);
-    tc_err err = catalog_read(&r->work->catalog, SYSTEM_KIND_TABLE, &arena, &tables);
-    for (size_t i = 0; err == TC_OK && i < tables.count; i++) {
-        const struct tc_slice data = tables.at[i].data;
-        if (!tc_slice_eq(tables.at[i].name, tc_slice_str(s->table->name)))
-            continue;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        if (d == NULL)
-            continue;
-        inside = d->table_id == s->table->table_id &&
-                 verify__window(d, r->work->env.wall_ms(r->work), &first_ms, &last_ms) &&
-                 at_ms >= first_ms;
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    }
+    const tc_err err = catalog_get_table(&r->work->catalog, s->table->name, &arena, &d);
+    const bool inside = d && d->table_id == s->table->table_id &&
+                        verify__window(d, r->work->env.wall_ms(r->work), &first_ms, &last_ms) &&
+                        at_ms >= first_ms;
     tc_arena_deinit(&arena);
-    return err == TC_OK && !inside ? TC_ESTALE : err;
+    return (err == TC_OK || err == TC_ENOTFOUND) && !inside ? TC_ESTALE : err;
 }
 
 static tc_err record_window(struct round *r, struct subject *s, const struct result *result,

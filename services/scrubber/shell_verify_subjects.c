@@ -58,7 +58,7 @@ static void add_backups(struct round *r, const struct catalog_records *backups) 
     }
 }
 
-/* Take ownership of d, and remove the table's last result from `checks`. */
+/* Also remove the table's last result from `checks`. */
 static void add_window(struct round *r, Tercet__Pb__TableDescriptor *d, struct tc_map *checks) {
     Tercet__Pb__WindowCheck none = TERCET__PB__WINDOW_CHECK__INIT;
     char *name = tc_arena_alloc(&r->arena, NAME_BYTES);
@@ -75,23 +75,21 @@ static void add_window(struct round *r, Tercet__Pb__TableDescriptor *d, struct t
         s->check = (Tercet__Pb__WindowCheck *)proto_dup(&none.base);
 }
 
-static void add_windows(struct round *r, const struct catalog_records *tables,
+static void add_windows(struct round *r, const struct catalog_records *records,
                         const struct catalog_records *checks) {
     struct tc_map left = {0};
     uint64_t now_ms = r->work->env.wall_ms(r->work), first_ms = 0, last_ms = 0;
     for (size_t i = 0; i < checks->count; i++)
         tc_map_put(&left, checks->at[i].name, &checks->at[i]);
-    for (size_t i = 0; i < tables->count; i++) {
-        const struct tc_slice data = tables->at[i].data;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        if (d && verify__window(d, now_ms, &first_ms, &last_ms))
-            add_window(r, d, &left);
-        else if (d)
-            tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    }
+    struct catalog_tables tables;
+    if (catalog_decode_tables(records, &r->arena, &tables) != TC_OK)
+        DAEMON_WARN(r->work->config.log, "the record of a table is damaged: table=%s",
+                    tables.damaged);
+    for (size_t i = 0; i < tables.count; i++)
+        if (verify__window(tables.at[i], now_ms, &first_ms, &last_ms))
+            add_window(r, tables.at[i], &left);
     tc_err err = TC_OK; /* the next round tries again */
-    for (size_t i = 0; i < checks->count && err == TC_OK; i++)
+    for (size_t i = 0; i < checks->count && !tables.damaged && err == TC_OK; i++)
         if (tc_map_get(&left, checks->at[i].name))
             err = catalog_delete(&r->work->catalog, SYSTEM_KIND_WINDOW, checks->at[i].name,
                                  checks->at[i].version);
@@ -128,7 +126,6 @@ void verify__end(struct round *r) {
         if (s->backup) {
             tercet__pb__backup_record__free_unpacked(s->backup, NULL);
         } else {
-            tercet__pb__table_descriptor__free_unpacked(s->table, NULL);
             tercet__pb__window_check__free_unpacked(s->check, NULL);
         }
     }

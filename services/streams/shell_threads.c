@@ -59,6 +59,11 @@ static void report_gap(void *user, const char *table, const char *shard_id) {
         table, shard_id, "the stream continues; rebuild the consumer's copy from a Scan");
 }
 
+static void report_damage(void *thread, const char *table) {
+    const struct shell *s = ((struct shell_thread *)thread)->shell;
+    DAEMON_WARN(s->daemon->log, "the record of a table is damaged: table=%s", table);
+}
+
 struct stream_task shell_task(struct shell_thread *thread) {
     static const struct stream_env env = {.read_log = shell_read_log,
                                           .load_manifest = shell_load_manifest,
@@ -70,6 +75,7 @@ struct stream_task shell_task(struct shell_thread *thread) {
                                           .wake = wake_checker,
                                           .report_cut = report_cut,
                                           .report_gap = report_gap,
+                                          .report_damage = report_damage,
                                           .system_generation = shell_system_generation};
     return (struct stream_task){.service = thread->shell->service,
                                 .env = &env,

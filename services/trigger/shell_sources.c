@@ -84,16 +84,13 @@ tc_err sources_read(struct sources *s) {
 
 /* UpdateKinesisStreamingDestination changes the precision in the table's record. */
 static tc_err read_precision(struct sources *s, Tercet__Pb__StreamRecord *stream) {
-    struct system_record r;
-    tc_err err =
-        catalog_get(&s->catalog, SYSTEM_KIND_TABLE, tc_slice_str(stream->table), &s->arena, &r);
-    if (err != TC_OK) {
+    Tercet__Pb__TableDescriptor *table;
+    tc_err err = catalog_get_table(&s->catalog, stream->table, &s->arena, &table);
+    if (err != TC_OK && err != TC_ENOTFOUND) {
         DAEMON_WARN(s->api->context->log, "cannot read a table's record: table=%s err=%s",
                     stream->table, tc_err_name(err));
         return err;
     }
-    const Tercet__Pb__TableDescriptor *table =
-        proto_arena_unpack(&s->arena, &tercet__pb__table_descriptor__descriptor, r.data);
     const Tercet__Pb__Capture *c = table ? schema_find_capture(table, stream->capture->id) : NULL;
     if (c)
         stream->capture->microseconds = c->microseconds;

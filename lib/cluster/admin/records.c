@@ -31,25 +31,20 @@ static void add_name(struct records *r, struct tc_arena *arena, uint64_t table_i
  * thousands of tables. */
 void records_index_names(struct records *r, struct tc_arena *arena) {
     size_t count = 0;
-    Tercet__Pb__TableDescriptor **all = calloc(r->tables.count + 1, sizeof(void *));
-    for (size_t i = 0; all && i < r->tables.count; i++) {
-        struct tc_slice data = r->tables.at[i].data;
-        all[i] = tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        count += all[i] ? 1 + all[i]->n_indexes : 0;
+    struct tc_arena scratch = {0};
+    struct catalog_tables tables;
+    /* The groups of a damaged table are still listed, under its ID. */
+    TC_IGNORE(catalog_decode_tables(&r->tables, &scratch, &tables));
+    for (size_t i = 0; i < tables.count; i++)
+        count += 1 + tables.at[i]->n_indexes;
+    r->names = tc_arena_calloc(arena, count, sizeof *r->names);
+    for (size_t i = 0; r->names && i < tables.count; i++) {
+        const Tercet__Pb__TableDescriptor *d = tables.at[i];
+        add_name(r, arena, d->table_id, d->name, "");
+        for (size_t k = 0; k < d->n_indexes; k++)
+            add_name(r, arena, d->indexes[k]->table_id, d->name, d->indexes[k]->name);
     }
-    r->names = all ? tc_arena_calloc(arena, count, sizeof *r->names) : NULL;
-    for (size_t i = 0; r->names && i < r->tables.count; i++) {
-        if (all[i] == NULL)
-            continue;
-        add_name(r, arena, all[i]->table_id, all[i]->name, "");
-        for (size_t k = 0; k < all[i]->n_indexes; k++)
-            add_name(r, arena, all[i]->indexes[k]->table_id, all[i]->name,
-                     all[i]->indexes[k]->name);
-    }
-    for (size_t i = 0; all && i < r->tables.count; i++)
-        if (all[i])
-            tercet__pb__table_descriptor__free_unpacked(all[i], NULL);
-    free(all);
+    tc_arena_deinit(&scratch);
     tc_sort(r->names, r->name_count, sizeof *r->names, by_table_id);
 }
 

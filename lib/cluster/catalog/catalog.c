@@ -216,3 +216,11 @@ tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,
         *ret_record = found.at[0];
     return TC_OK;
 }
+
+tc_err catalog_get_table(struct catalog *s, const char *name, struct tc_arena *arena,
+                         Tercet__Pb__TableDescriptor **ret_table) {
+    struct system_record record;
+    *ret_table = NULL;
+    TC_TRY(catalog_get(s, SYSTEM_KIND_TABLE, tc_slice_str(name), arena, &record));
+    return catalog_decode_table(&record, arena, ret_table);
+}

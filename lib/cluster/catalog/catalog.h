@@ -11,7 +11,7 @@
 #define TC_CLUSTER_CATALOG_CATALOG_H
 
 #include "base/arena.h"
-#include "engine/system/records.h"
+#include "engine/system/tables.h"
 #include "rpc/peer.h"
 
 enum {
@@ -74,6 +74,9 @@ TC_MUST_USE tc_err catalog_read_page(struct catalog *s, const char *kind, struct
 /* Read one record. If it does not exist, *ret_record is zeroed. Errors: as catalog_read. */
 TC_MUST_USE tc_err catalog_get(struct catalog *s, const char *kind, struct tc_slice name,
                                struct tc_arena *arena, struct system_record *ret_record);
+/* Errors: TC_ENOTFOUND, and those of catalog_read. All set *ret_table to NULL. */
+TC_MUST_USE tc_err catalog_get_table(struct catalog *s, const char *name, struct tc_arena *arena,
+                                     Tercet__Pb__TableDescriptor **ret_table);
 /* Write the record `r` if its stored version equals `expected`. An expected version of 0 means that
  * the record must not exist.
  *    Errors   TC_ESTALE (the stored version differs), TC_EUNAVAILABLE, TC_EUNKNOWN */

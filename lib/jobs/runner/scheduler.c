@@ -237,15 +237,17 @@ static void report_unmatched(const struct schedule_pass *p) {
 static tc_err apply_schedules(struct schedule_pass *p) {
     struct jobs *j = p->jobs;
     const struct backup_schedules *all = j->config.options->schedules;
-    struct catalog_records tables = {0};
+    struct catalog_records records = {0};
     TC_TRY(jobs__connect(j));
-    TC_TRY(catalog_read(&j->catalog, SYSTEM_KIND_TABLE, &p->arena, &tables));
+    TC_TRY(catalog_read(&j->catalog, SYSTEM_KIND_TABLE, &p->arena, &records));
+    struct catalog_tables tables;
+    if (catalog_decode_tables(&records, &p->arena, &tables) != TC_OK)
+        DAEMON_WARN(j->config.log, "the record of a table is damaged: table=%s", tables.damaged);
     TC_TRY(list_backups(p));
     TC_TRY(read_cluster_time(p, &p->now_ms));
     for (size_t t = 0; t < tables.count && stop_token_sleep(j->stop_token, 0); t++) {
-        const Tercet__Pb__TableDescriptor *d = proto_arena_unpack(
-            &p->arena, &tercet__pb__table_descriptor__descriptor, tables.at[t].data);
-        for (size_t i = 0; d && i < all->count; i++) {
+        const Tercet__Pb__TableDescriptor *d = tables.at[t];
+        for (size_t i = 0; i < all->count; i++) {
             p->has_table[i] |= backup_schedule_selects(&all->at[i], d);
             if (can_back_up(d) && backup_schedule_governs(all, i, d))
                 update_series(p, &all->at[i], d);

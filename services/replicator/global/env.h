@@ -7,7 +7,7 @@
 #define TC_REPLICATOR_GLOBAL_ENV_H
 
 #include "base/arena.h"
-#include "engine/system/records.h"
+#include "engine/system/tables.h"
 #include "proto/region.pb-c.h"
 
 /* Called exactly once, also during a shutdown, and never inside the function that sends. The

@@ -18,14 +18,15 @@ enum {
 static tc_err discover_tables(struct global_task *t) {
     struct catalog_records records = {0};
     TC_TRY(global__read_records(t, SYSTEM_KIND_TABLE, "", "", &records));
-    for (size_t i = 0; i < records.count; i++) {
-        const struct tc_slice data = records.at[i].data;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        if (d && d->global && global_table_name_is_valid(d->name))
-            (void)global__table(t->service, d->name);
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
-    }
+    const struct global_env *env = &t->service->env;
+    struct catalog_tables tables;
+    if (catalog_decode_tables(&records, &t->arena, &tables) != TC_OK)
+        env->report(env->user, &(struct global_event){.kind = GLOBAL_EVENT_NOTICE,
+                                                      .table = tables.damaged,
+                                                      .text = "the record of a table is damaged"});
+    for (size_t i = 0; i < tables.count; i++)
+        if (tables.at[i]->global && global_table_name_is_valid(tables.at[i]->name))
+            (void)global__table(t->service, tables.at[i]->name);
     t->service->next_discovery_ms = global__mono_ms(t->service) + DISCOVERY_MS;
     return TC_OK;
 }

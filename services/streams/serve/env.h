@@ -7,7 +7,7 @@
 
 #include "base/arena.h"
 #include "engine/archive/manifest.h"
-#include "engine/system/records.h"
+#include "engine/system/tables.h"
 #include "proto/stream.pb-c.h"
 
 struct stream_env {
@@ -31,6 +31,8 @@ struct stream_env {
     void (*report_cut)(void *user, const char *stream, const char *shard_id);
     /* A consumer has missed records of the shard, because they are permanently lost. */
     void (*report_gap)(void *user, const char *table, const char *shard_id);
+    /* The table's record cannot be decoded, so changes to its streams go unnoticed. */
+    void (*report_damage)(void *user, const char *table);
     /* Return the generation of the system group's leader. */
     tc_err (*system_generation)(void *user, uint64_t *ret_generation);
 };

@@ -100,15 +100,14 @@ tc_err stream_discover(struct stream_task *t) {
             maintain_stream(t, r->table, r->capture->id);
     }
     TC_TRY(stream__read_records(t, SYSTEM_KIND_TABLE, "", "", &found));
-    for (size_t i = 0; i < found.count; i++) {
-        const struct tc_slice data = found.at[i].data;
-        Tercet__Pb__TableDescriptor *d =
-            tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
-        for (size_t k = 0; d && k < d->n_captures; k++)
-            if (schema_capture_is_changing(d->captures[k]) &&
-                !system_is_tombstone(found.at[i].name))
+    struct catalog_tables tables;
+    if (catalog_decode_tables(&found, &t->arena, &tables) != TC_OK)
+        t->env->report_damage(t->user, tables.damaged);
+    for (size_t i = 0; i < tables.count; i++) {
+        const Tercet__Pb__TableDescriptor *d = tables.at[i];
+        for (size_t k = 0; k < d->n_captures; k++)
+            if (schema_capture_is_changing(d->captures[k]) && !system_is_tombstone(tables.names[i]))
                 maintain_stream(t, d->name, d->captures[k]->id);
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
     }
     return TC_OK;
 }
@@ -133,8 +132,9 @@ tc_err stream_settle(struct stream_task *t, const Tercet__Pb__SettleRequest *req
     const uint64_t until_ms = stream__mono_ms(t) + min_u64(request->wait_ms, SETTLE_WAIT_MS_MAX);
     struct system_record found;
     TC_TRY(stream__get_record(t, SYSTEM_KIND_TABLE, request->table, &found));
-    const Tercet__Pb__TableDescriptor *d =
-        stream__unpack(t, &tercet__pb__table_descriptor__descriptor, found.data);
+    Tercet__Pb__TableDescriptor *d;
+    if (catalog_decode_table(&found, &t->arena, &d) == TC_ECORRUPT)
+        t->env->report_damage(t->user, request->table);
     reply->settled = true;
     for (size_t i = 0; d && i < d->n_captures; i++) {
         const Tercet__Pb__Capture *c = d->captures[i];

@@ -237,10 +237,14 @@ void daemon_restart(struct daemon *d) {
     d->service = stream_service_new(&options);
 }
 
+static void report_damage(void *user, const char *table) {
+    (void)user, (void)table;
+}
+
 struct stream_task task_begin(struct daemon *d) {
-    static const struct stream_env env = {read_log,   load_manifest, read_segment,     cluster_ms,
-                                          mono_ms,    mono_ms,       pause_ms,         wake,
-                                          report_cut, report_gap,    system_generation};
+    static const struct stream_env env = {
+        read_log, load_manifest, read_segment, cluster_ms, mono_ms,       mono_ms,
+        pause_ms, wake,          report_cut,   report_gap, report_damage, system_generation};
     d->busy = true;
     return (struct stream_task){.service = d->service,
                                 .env = &env,

@@ -1,7 +1,7 @@
 #include "core/expr/expr.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
-#include "engine/system/system.h"
+#include "engine/system/tables.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -87,8 +87,27 @@ static void pagination_must_advance(void **state) {
     tc_buf_deinit(&after);
 }
 
+static void a_damaged_table_is_named_and_the_others_are_listed(void **state) {
+    (void)state;
+    struct system_record at[] = {
+        {.name = TC_SLICE_LIT("bad"), .version = 1, .data = TC_SLICE_LIT("\xff")},
+        {.name = TC_SLICE_LIT("good"), .version = 1}};
+    const struct catalog_records records = {.at = at, .count = 2};
+    struct tc_arena arena = {0};
+    struct catalog_tables tables;
+    Tercet__Pb__TableDescriptor *d;
+    assert_int_equal(catalog_decode_tables(&records, &arena, &tables), TC_ECORRUPT);
+    assert_string_equal(tables.damaged, "bad");
+    assert_int_equal(tables.count, 1);
+    assert_true(tc_slice_eq(tables.names[0], at[1].name));
+    assert_int_equal(catalog_decode_table(&at[0], &arena, &d), TC_ECORRUPT);
+    assert_int_equal(catalog_decode_table(&(struct system_record){0}, &arena, &d), TC_ENOTFOUND);
+    tc_arena_deinit(&arena);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_damaged_table_is_named_and_the_others_are_listed),
         cmocka_unit_test(record_round_trips),
         cmocka_unit_test(condition_is_on_the_version),
         cmocka_unit_test(each_kind_has_its_own_key_range),
