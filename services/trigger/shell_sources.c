@@ -89,7 +89,7 @@ static tc_err read_precision(struct sources *s, Tercet__Pb__StreamRecord *stream
     if (err != TC_OK && err != TC_ENOTFOUND) {
         DAEMON_WARN(s->api->context->log, "cannot read a table's record: table=%s err=%s",
                     stream->table, tc_err_name(err));
-        return err;
+        return err == TC_ECORRUPT ? TC_OK : err; /* damage must not stop the deliveries */
     }
     const Tercet__Pb__Capture *c = table ? schema_find_capture(table, stream->capture->id) : NULL;
     if (c)
