@@ -60,9 +60,9 @@ static void the_floor_ages_while_marks_fail(void **state) {
                                              .mono_ms = read_clock,
                                              .wake_maintain = resume,
                                              .user = &now_ms}};
-    struct global_task t = {
-        .service = &service,
-        .env = &(struct global_task_env){.resume = resume, .write_record = write_record}};
+    struct global_task t = {.service = &service,
+                            .env = &(struct global_task_env){.resume = resume},
+                            .catalog.write = write_record};
     Tercet__Pb__GlobalMember *members[] = {
         &(Tercet__Pb__GlobalMember){.number = 1, .incarnation = 1},
         &(Tercet__Pb__GlobalMember){.number = 2, .incarnation = 1}};
