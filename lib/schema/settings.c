@@ -4,6 +4,7 @@
 #include "schema/capture.h"
 #include "schema/change.h"
 #include "schema/members.h"
+#include "schema/simple_settings.h"
 
 #define CREATING TERCET__PB__TABLE_STATUS__TABLE_CREATING
 #define ACTIVE   TERCET__PB__TABLE_STATUS__TABLE_ACTIVE
@@ -93,9 +94,7 @@ static void copy_table_settings(Tercet__Pb__TableDescriptor *to,
     to->on_demand_switch_ms = from->on_demand_switch_ms;
     to->on_demand_switches_ms = from->on_demand_switches_ms;
     to->n_on_demand_switches_ms = from->n_on_demand_switches_ms;
-    to->table_class = from->table_class;
-    to->class_changes_ms = from->class_changes_ms;
-    to->n_class_changes_ms = from->n_class_changes_ms;
+    schema_share_simple_settings(to, from);
     to->kms_key_arn = from->kms_key_arn;
     to->ttl_enabled = from->ttl_enabled;
     to->ttl_attribute = from->ttl_attribute;

@@ -6,13 +6,13 @@
 #include "schema/keys.h"
 #include "schema/kms_key.h"
 #include "schema/schema.h"
+#include "schema/simple_settings.h"
 
 #define UNITS_MAX   (UINT64_C(1) << 40)
 #define TIME_MS_MAX (UINT64_C(1) << 47)
 
 enum {
     SETTINGS_BYTES_MAX = 2 * INDEX_SCHEMA_BYTES_MAX,
-    CHANGE_TIMES_MAX = 16,
 };
 
 /* For a table or an index, which have these fields under the same names. */
@@ -29,10 +29,6 @@ static bool is_attribute_name(ProtobufCBinaryData name) {
 static bool is_index_name(const char *name) {
     size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-");
     return name[n] == '\0' && n > 0 && n <= API_NAME_BYTES_MAX;
-}
-
-static bool is_class(const char *name) {
-    return !*name || !strcmp(name, "STANDARD") || !strcmp(name, "STANDARD_INFREQUENT_ACCESS");
 }
 
 static bool keys_are_valid(Tercet__Pb__KeyAttribute *const *keys, size_t count) {
@@ -82,9 +78,9 @@ static bool table_is_valid(Tercet__Pb__TableDescriptor *s) {
     if (schema_key_name_count(s) != s->n_keys)
         return false;
     return keys_are_valid(s->keys, s->n_keys) && THROUGHPUT_IS_VALID(s, provisioned) &&
-           schema_kms_key_is_valid(tc_slice_str(s->kms_key_arn)) && is_class(s->table_class) &&
-           s->n_class_changes_ms <= CHANGE_TIMES_MAX &&
-           s->n_on_demand_switches_ms <= CHANGE_TIMES_MAX &&
+           schema_kms_key_is_valid(tc_slice_str(s->kms_key_arn)) &&
+           schema_simple_settings_are_valid(s) &&
+           s->n_on_demand_switches_ms <= SCHEMA_CHANGE_TIMES_MAX &&
            (s->ttl_enabled ? is_attribute_name(s->ttl_attribute) : s->ttl_attribute.len == 0) &&
            s->n_indexes <= INDEX_DEFS_MAX && has_valid_schema(s);
 }
@@ -96,7 +92,9 @@ static bool overrides_are_valid(const Tercet__Pb__ReplicaOverrides *o) {
             (o->indexes[i]->rcu | o->indexes[i]->max_read_units) >= UNITS_MAX)
             return false;
     return o->n_indexes <= INDEX_GLOBAL_MAX && (o->rcu | o->max_read_units) < UNITS_MAX &&
-           is_class(o->table_class) && schema_kms_key_is_valid(tc_slice_str(o->kms_key_arn));
+           schema_setting_allows(&schema_simple_settings[SCHEMA_SETTING_TableClass],
+                                 tc_slice_str(o->table_class)) &&
+           schema_kms_key_is_valid(tc_slice_str(o->kms_key_arn));
 }
 
 bool schema_settings_are_valid(struct tc_slice settings,

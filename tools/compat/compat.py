@@ -56,9 +56,14 @@ DIFFERENT = {
 def dump():
     """The router's own tables, as the compiler sees them: (ops, rows), each by operation."""
     with tempfile.TemporaryDirectory() as tmp:
-        sources = [ROOT / "tools/compat/api_dump.c", API / "api_op.c", API / "api_unbuilt.c", API / "api_error.c"] + sorted(API.rglob("api_shape*.c"))
+        generated = pathlib.Path(tmp, "proto")
+        generated.mkdir()
+        subprocess.run(["protoc-c", f"-I{ROOT}/proto", f"--c_out={generated}", *sorted(ROOT.glob("proto/*.proto"))], check=True)
+        shapes = [path for path in sorted(API.parent.rglob("*.c"))
+                  if path.name.startswith("api_shape") or "\nSHAPE(" in path.read_text()]
+        sources = [ROOT / "tools/compat/api_dump.c", API / "api_op.c", API / "api_unbuilt.c", API / "api_error.c", *shapes]
         command = ["cc", "-D_GNU_SOURCE", "-std=gnu17", "-w", "-no-pie", "-Wl,--unresolved-symbols=ignore-all", f"-I{ROOT}/lib",
-                   f"-I{ROOT}/services", "-o", f"{tmp}/dump"] + [str(s) for s in sources]
+                   f"-I{ROOT}/services", f"-I{tmp}", f"-I{generated}", "-o", f"{tmp}/dump"] + [str(s) for s in sources]
         subprocess.run(command, check=True)
         text = subprocess.run([f"{tmp}/dump"], check=True, capture_output=True, text=True).stdout
     ops, fields, op = {}, {}, None

@@ -14,6 +14,7 @@
 #include "core/item/api_limits.h"
 #include "core/item/item.h"
 #include "core/plan/plan.h"
+#include "schema/simple_settings.h"
 
 enum {
     API_BATCH_GET_KEYS_MAX = 100,
@@ -214,8 +215,7 @@ struct api_create_table {
     struct api_throughput *throughput;
     struct api_stream_specification *stream;
     struct api_sse_specification *sse;
-    unsigned table_class; /* 1 standard, 2 infrequent access */
-    unsigned deletion_protection;
+    unsigned settings[SCHEMA_SETTING_COUNT]; /* an api_bool, or the position of a choice */
     struct api_on_demand *on_demand;
     struct api_warm *warm;
     struct api_list tags;                          /* api_tag */
@@ -230,8 +230,7 @@ struct api_update_table {
     struct api_throughput *throughput;
     struct api_stream_specification *stream;
     struct api_sse_specification *sse;
-    unsigned table_class;
-    unsigned deletion_protection;
+    unsigned settings[SCHEMA_SETTING_COUNT]; /* at most one is set */
     struct api_on_demand *on_demand;
     struct api_warm *warm;
     struct api_list index_updates;   /* api_index_update */
@@ -239,6 +238,8 @@ struct api_update_table {
     unsigned consistency;
     unsigned disassociation_protection;
 };
+/* Return the first simple setting in the request, or NULL. */
+const struct schema_setting *api_updated_setting(const struct api_update_table *in);
 
 struct api_ttl_specification {
     unsigned enabled;

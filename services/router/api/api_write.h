@@ -147,10 +147,8 @@ struct api_table_description {
     uint64_t warm_read_units, warm_write_units;
     bool warm_growing; /* partitions are being added to reach a higher value */
     uint64_t item_count, size_bytes;
-    bool deletion_protection;
+    struct schema_setting_value settings[SCHEMA_SETTING_COUNT];
     struct tc_slice kms_key;                        /* an ARN, alias or id; may be empty */
-    struct tc_slice table_class;                    /* empty: STANDARD, not shown */
-    uint64_t class_changed_ms;                      /* 0: never */
     uint64_t stream_id;                             /* of the latest stream; 0: none */
     const char *stream_view;                        /* NULL unless the stream is enabled */
     const struct api_replica_description *replicas; /* in the other regions */

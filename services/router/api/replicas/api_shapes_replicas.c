@@ -34,8 +34,7 @@ static const struct api_field create_rows[] = {
     READ_ROWS(api_replica_action),
     {"GlobalSecondaryIndexes", API_KIND_STRUCT_LIST, 0, AT(api_replica_action, indexes),
      &index_shape, NULL, 1, 0},
-    ENUM_ROW("TableClassOverride", api_replica_action, table_class,
-             "STANDARD, STANDARD_INFREQUENT_ACCESS"),
+    ENUM_ROW("TableClassOverride", api_replica_action, table_class, SCHEMA_TABLE_CLASSES),
 };
 LOCAL_SHAPE(create_shape, create_rows, api_replica_action, "CreateReplicationGroupMemberAction");
 LOCAL_SHAPE(update_shape, create_rows, api_replica_action, "UpdateReplicationGroupMemberAction");

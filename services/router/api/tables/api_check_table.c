@@ -147,14 +147,29 @@ enum {
     GIVEN_THROUGHPUT = 2,
     GIVEN_STREAM = 4,
     GIVEN_ENCRYPTION = 8,
-    GIVEN_CLASS = 16,
-    GIVEN_PROTECTION = 32,
-    GIVEN_MAXIMA = 64,
-    GIVEN_WARM = 128,
-    GIVEN_INDEXES = 256,
-    GIVEN_REPLICAS = 512,
-    GIVEN_DISASSOCIATION = 1024,
+    GIVEN_MAXIMA = 16,
+    GIVEN_WARM = 32,
+    GIVEN_INDEXES = 64,
+    GIVEN_REPLICAS = 128,
+    GIVEN_DISASSOCIATION = 256,
+    GIVEN_SETTING = 512, /* a simple setting */
+    GIVEN_MORE_SETTINGS = 1024,
 };
+
+const struct schema_setting *api_updated_setting(const struct api_update_table *in) {
+    for (size_t i = 0; i < SCHEMA_SETTING_COUNT; i++)
+        if (in->settings[i])
+            return &schema_simple_settings[i];
+    return NULL;
+}
+
+static unsigned given_settings(const struct api_update_table *in) {
+    unsigned set = 0;
+    for (size_t i = 0; i < SCHEMA_SETTING_COUNT; i++)
+        if (in->settings[i])
+            set |= set ? GIVEN_MORE_SETTINGS : GIVEN_SETTING;
+    return set;
+}
 
 /* Structures without members count as absent. */
 static unsigned given_changes(const struct api_update_table *in) {
@@ -162,24 +177,22 @@ static unsigned given_changes(const struct api_update_table *in) {
     const struct api_warm *w = in->warm;
     return (in->billing_mode ? GIVEN_BILLING : 0u) | (in->throughput ? GIVEN_THROUGHPUT : 0u) |
            (in->stream ? GIVEN_STREAM : 0u) | (in->sse ? GIVEN_ENCRYPTION : 0u) |
-           (in->table_class ? GIVEN_CLASS : 0u) | (in->index_updates.count ? GIVEN_INDEXES : 0u) |
-           (in->deletion_protection != API_UNSET ? GIVEN_PROTECTION : 0u) |
+           given_settings(in) | (in->index_updates.count ? GIVEN_INDEXES : 0u) |
            (in->replica_updates.count ? GIVEN_REPLICAS : 0u) |
            (in->disassociation_protection != API_UNSET ? GIVEN_DISASSOCIATION : 0u) |
            (m && (m->max_read_units.set || m->max_write_units.set) ? GIVEN_MAXIMA : 0u) |
            (w && (w->read_units.set || w->write_units.set) ? GIVEN_WARM : 0u);
 }
 
-static bool check_alone(struct api_decoder *d, unsigned set) {
-    static const struct {
+static bool check_alone(struct api_decoder *d, const struct schema_setting *setting, unsigned set) {
+    const struct {
         unsigned bit;
         const char *name;
     } alone[] = {
         {GIVEN_REPLICAS, "Replica modification"},
         {GIVEN_DISASSOCIATION, "DisassociationProtection modification"},
         {GIVEN_ENCRYPTION, "Server-Side Encryption modification"},
-        {GIVEN_CLASS, "TableClass modification"},
-        {GIVEN_PROTECTION, "DeletionProtection modification"},
+        {GIVEN_SETTING, setting ? setting->label : ""},
         {GIVEN_WARM, "WarmThroughput"},
     };
     for (size_t i = 0; i < sizeof alone / sizeof alone[0]; i++)
@@ -217,7 +230,7 @@ bool api_check_update_table(struct api_decoder *d, const void *input) {
     if ((set & GIVEN_STREAM) && creates_or_deletes_index(in))
         return api_invalid(d, INVALID_VALUES
                            "You cannot create or delete index while changing stream status");
-    return check_alone(d, set) && api_check_replica_updates(d, in) &&
+    return check_alone(d, api_updated_setting(in), set) && api_check_replica_updates(d, in) &&
            api_check_index_updates(d, in) &&
            api_check_billing(d, in->billing_mode, in->throughput, /* creating= */ false) &&
            check_stream(d, in->stream, /* creating= */ false) && api__check_encryption(d, in->sse);

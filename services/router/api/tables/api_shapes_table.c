@@ -115,10 +115,11 @@ LOCAL_SHAPE(tag_shape, tag_rows, api_tag, "Tag");
     ENUM_ROW("BillingMode", type, billing_mode, "PROVISIONED, PAY_PER_REQUEST"),                   \
         STRUCT_ROW("ProvisionedThroughput", type, throughput, &api__shape_throughput),             \
         STRUCT_ROW("StreamSpecification", type, stream, &stream_shape),                            \
-        STRUCT_ROW("SSESpecification", type, sse, &api__shape_sse),                                \
-        ENUM_ROW("TableClass", type, table_class, "STANDARD, STANDARD_INFREQUENT_ACCESS"),         \
-        BOOL_ROW("DeletionProtectionEnabled", type, deletion_protection),                          \
-        STRUCT_ROW("OnDemandThroughput", type, on_demand, &api__shape_on_demand),                  \
+        STRUCT_ROW("SSESpecification", type, sse, &api__shape_sse)
+#define SIMPLE_SETTING_ROW(type, name, kind, values, ...)                                          \
+    {#name, API_KIND_##kind, 0, AT(type, settings[SCHEMA_SETTING_##name]), NULL, values, 0, 0},
+#define TABLE_UNITS_ROWS(type)                                                                     \
+    STRUCT_ROW("OnDemandThroughput", type, on_demand, &api__shape_on_demand),                      \
         STRUCT_ROW("WarmThroughput", type, warm, &warm_shape)
 
 static const struct api_field create_table_rows[] = {
@@ -129,6 +130,9 @@ static const struct api_field create_table_rows[] = {
     {"KeySchema", API_KIND_STRUCT_LIST, API_REQUIRED, AT(api_create_table, key_schema),
      &api__shape_key_element, NULL, 1, 2},
     TABLE_SETTING_ROWS(api_create_table),
+#define SETTING(...) SIMPLE_SETTING_ROW(api_create_table, __VA_ARGS__)
+#include "schema/simple_settings.inc"
+    TABLE_UNITS_ROWS(api_create_table),
     LIST_ROW("GlobalSecondaryIndexes", api_create_table, global_indexes, &api__shape_global_index),
     LIST_ROW("LocalSecondaryIndexes", api_create_table, local_indexes, &api__shape_local_index),
     LIST_ROW("Tags", api_create_table, tags, &tag_shape),
@@ -144,6 +148,9 @@ static const struct api_field update_table_rows[] = {
     {"AttributeDefinitions", API_KIND_STRUCT_LIST, 0, AT(api_update_table, attribute_definitions),
      &api__shape_definition, NULL, 0, 1000},
     TABLE_SETTING_ROWS(api_update_table),
+#define SETTING(...) SIMPLE_SETTING_ROW(api_update_table, __VA_ARGS__)
+#include "schema/simple_settings.inc"
+    TABLE_UNITS_ROWS(api_update_table),
     LIST_ROW("GlobalSecondaryIndexUpdates", api_update_table, index_updates, &index_update_shape),
     {"ReplicaUpdates", API_KIND_STRUCT_LIST, 0, AT(api_update_table, replica_updates),
      &api_shape_replica_update, NULL, 1, 0},

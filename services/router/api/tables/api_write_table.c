@@ -124,12 +124,26 @@ static void write_identity(struct tc_buf *out, const struct api_table_descriptio
     api__member_arn(out, "TableArn", (struct api_arn){.region = t->region, .table = t->name});
     json_add_string(out, "TableId", t->uuid);
     api__member_encryption(out, t);
-    if (t->table_class.len) {
-        json_add_object(out, "TableClassSummary");
-        json_add_string(out, "TableClass", t->table_class);
-        if (t->class_changed_ms)
-            json_add_milli(out, "LastUpdateDateTime", t->class_changed_ms);
-        json_close(out, "}");
+}
+
+/* The settings that have a summary object come earlier in a description than the others. */
+static void write_settings(struct tc_buf *out, const struct api_table_description *t,
+                           bool summaries) {
+    for (size_t i = 0; i < SCHEMA_SETTING_COUNT; i++) {
+        const struct schema_setting *s = &schema_simple_settings[i];
+        const struct schema_setting_value *value = &t->settings[i];
+        if ((s->summary != NULL) != summaries || (s->values && value->text.len == 0))
+            continue;
+        if (summaries)
+            json_add_object(out, s->summary);
+        if (s->values)
+            json_add_string(out, s->name, value->text);
+        else
+            json_add_bool(out, s->name, value->enabled);
+        if (summaries && value->changed_ms)
+            json_add_milli(out, "LastUpdateDateTime", value->changed_ms);
+        if (summaries)
+            json_close(out, "}");
     }
 }
 
@@ -163,6 +177,7 @@ void api_write_table(struct tc_buf *out, const char *member,
     json_add_u64(out, "TableSizeBytes", t->size_bytes);
     json_add_u64(out, "ItemCount", t->item_count);
     write_identity(out, t);
+    write_settings(out, t, /* summaries= */ true);
     write_billing(out, t);
     api__member_maxima(out, t);
     write_warm(out, t);
@@ -175,7 +190,7 @@ void api_write_table(struct tc_buf *out, const char *member,
     api__member_replicas(out, t);
     if (t->restored_table.len)
         write_restore(out, t);
-    json_add_bool(out, "DeletionProtectionEnabled", t->deletion_protection);
+    write_settings(out, t, /* summaries= */ false);
     json_close(out, "}}");
 }
 

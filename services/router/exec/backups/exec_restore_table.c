@@ -80,6 +80,7 @@ enum api_error exec__restore_table(const struct exec_settings *c, const struct a
         error = exec__start_encryption(c, in->sse, d);
     if (in->sse == NULL)
         exec__inherit_encryption(c, from, d);
+    exec__restore_simple_settings(from, d);
     d->keys = from->keys;
     d->n_keys = from->n_keys;
     from->keys = NULL;

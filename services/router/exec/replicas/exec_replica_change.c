@@ -137,7 +137,9 @@ static enum api_error set_overrides(const struct exec_settings *c,
         return exec__reject(c->diag, API_INTERNAL_SERVER_ERROR,
                             "The settings of global table %s are damaged", d->name);
     if (a->table_class)
-        o->table_class = proto_arena_text(arena, tc_slice_str(exec__class_name(a->table_class)));
+        o->table_class = proto_arena_text(
+            arena, schema_setting_choice(&schema_simple_settings[SCHEMA_SETTING_TableClass],
+                                         a->table_class));
     enum api_error error =
         override_reads(c, &a->reads,
                        (struct reads){exec__is_on_demand(shared), shared->rcu,

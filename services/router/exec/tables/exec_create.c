@@ -76,8 +76,7 @@ void exec__begin_table(const struct exec_settings *c, struct tc_slice name,
 enum api_error exec__new_table(const struct exec_settings *c, const struct api_create_table *in,
                                Tercet__Pb__TableDescriptor *d) {
     exec__begin_table(c, in->table_name, d);
-    exec__set_text(&d->table_class, tc_slice_str(exec__class_name(in->table_class)));
-    d->deletion_protection = in->deletion_protection == API_TRUE;
+    exec__start_simple_settings(in->settings, d);
     set_billing(in, d);
     set_keys(in, d);
     return set_limited(c, in, d);

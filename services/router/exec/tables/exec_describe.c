@@ -51,14 +51,12 @@ struct api_table_description exec__description(struct exec_op *op,
         .uuid = tc_slice_str(d->uuid),
         .status = (enum api_table_status)exec__local_status(d),
         .created_ms = d->created_ms,
-        .deletion_protection = d->deletion_protection,
         .kms_key = tc_slice_str(d->kms_key_arn),
-        .table_class = tc_slice_str(d->table_class),
         .item_count = count ? count->items : 0,
         .size_bytes = count ? count->bytes : 0,
     };
-    if (d->n_class_changes_ms > 0)
-        t.class_changed_ms = d->class_changes_ms[d->n_class_changes_ms - 1];
+    for (size_t i = 0; i < SCHEMA_SETTING_COUNT; i++)
+        t.settings[i] = schema_setting_get(&schema_simple_settings[i], d);
     add_source(d, &t);
     add_keys(d, &t);
     exec__describe_table_stream(d, &t);

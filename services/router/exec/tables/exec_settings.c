@@ -1,7 +1,9 @@
-/* Warm throughput, on-demand maximums, table class and TTL. */
+/* Warm throughput, on-demand maximums, simple settings and TTL. */
 #include "router/exec/tables/exec_table.h"
 
 #include "core/plan/plan.h"
+
+#include <stdio.h>
 
 #define HOUR_MS UINT64_C(3600000)
 #define TTL_MS  (HOUR_MS / 2) /* minimum time between changes; DynamoDB documents up to an hour */
@@ -131,24 +133,64 @@ enum api_error exec__set_maxima(const struct exec_settings *c,
     return error ? error : exec__start_maxima(c, requested, d);
 }
 
-/* ---- table class ---- */
+/* ---- simple settings */
 
-const char *exec__class_name(unsigned table_class) {
-    static const char *const names[] = {"", "STANDARD", "STANDARD_INFREQUENT_ACCESS"};
-    return names[table_class < 3 ? table_class : 0];
+static struct schema_setting_value requested_value(const struct schema_setting *s,
+                                                   unsigned requested) {
+    return (struct schema_setting_value){.enabled = s->values == NULL && requested == API_TRUE,
+                                         .text = schema_setting_choice(s, requested)};
 }
 
-enum api_error exec__set_class(const struct exec_settings *c, unsigned table_class,
-                               Tercet__Pb__TableDescriptor *d) {
-    const char *name = exec__class_name(table_class);
-    const char *now = *d->table_class ? d->table_class : exec__class_name(1);
-    if (strcmp(name, now) == 0)
+static void store_value(const struct schema_setting *s, struct schema_setting_value value,
+                        Tercet__Pb__TableDescriptor *d) {
+    void *field = schema_setting_field(d, s->offset);
+    if (s->values)
+        exec__set_text(field, value.text);
+    else
+        *(protobuf_c_boolean *)field = value.enabled;
+}
+
+void exec__start_simple_settings(const unsigned requested[SCHEMA_SETTING_COUNT],
+                                 Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < SCHEMA_SETTING_COUNT; i++) {
+        const struct schema_setting *s = &schema_simple_settings[i];
+        store_value(s, requested_value(s, requested[i]), d);
+    }
+}
+
+void exec__restore_simple_settings(const Tercet__Pb__TableDescriptor *from,
+                                   Tercet__Pb__TableDescriptor *d) {
+    for (size_t i = 0; i < SCHEMA_SETTING_COUNT; i++) {
+        const struct schema_setting *s = &schema_simple_settings[i];
+        if (s->is_restored)
+            store_value(s, schema_setting_get(s, from), d);
+    }
+}
+
+static enum api_error count_change(const struct exec_settings *c, const struct schema_setting *s,
+                                   Tercet__Pb__TableDescriptor *d) {
+    char text[160];
+    TC_ASSERT(s->limit.changes <= SCHEMA_CHANGE_TIMES_MAX);
+    (void)snprintf(text, sizeof text, "Updates to %s are limited to %u times in %u day(s).",
+                   s->name, s->limit.changes, s->limit.days);
+    return exec__note_change(c, schema_setting_field(d, s->limit.times_offset),
+                             schema_setting_field(d, s->limit.count_offset),
+                             24 * HOUR_MS * s->limit.days, s->limit.changes, text);
+}
+
+enum api_error exec__set_simple_setting(const struct exec_settings *c,
+                                        const struct schema_setting *s, unsigned requested,
+                                        Tercet__Pb__TableDescriptor *d) {
+    TC_ASSERT(requested != API_UNSET);
+    const struct schema_setting_value value = requested_value(s, requested);
+    struct schema_setting_value now = schema_setting_get(s, d);
+    if (now.text.len == 0 && s->default_value)
+        now.text = tc_slice_str(s->default_value);
+    if (value.enabled == now.enabled && tc_slice_eq(value.text, now.text))
         return API_OK;
-    enum api_error error = exec__note_change(
-        c, &d->class_changes_ms, &d->n_class_changes_ms, 30 * 24 * HOUR_MS, EXEC_CLASS_CHANGES_MAX,
-        "Updates to TableClass are limited to 2 times in 30 day(s).");
+    enum api_error error = s->limit.changes > 0 ? count_change(c, s, d) : API_OK;
     if (error == API_OK)
-        exec__set_text(&d->table_class, tc_slice_str(name));
+        store_value(s, value, d);
     return error;
 }
 

@@ -10,8 +10,7 @@
 #include "schema/change.h"
 
 enum {
-    EXEC_FREE_DECREASES = 4,    /* throughput decreases per UTC day; after that, one per hour */
-    EXEC_CLASS_CHANGES_MAX = 2, /* in 30 days */
+    EXEC_FREE_DECREASES = 4, /* throughput decreases per UTC day; after that, one per hour */
     EXEC_ON_DEMAND_SWITCHES_MAX = 4, /* in 24 hours */
 };
 
@@ -56,12 +55,19 @@ enum api_error exec__set_maxima(const struct exec_settings *c,
                                 Tercet__Pb__TableDescriptor *d);
 enum api_error exec__set_warm(const struct exec_settings *c, const struct api_warm *requested,
                               Tercet__Pb__TableDescriptor *d);
-/* table_class has the values of api_update_table.table_class. */
-enum api_error exec__set_class(const struct exec_settings *c, unsigned table_class,
-                               Tercet__Pb__TableDescriptor *d);
 enum api_error exec__set_ttl(const struct exec_settings *c,
                              const struct api_ttl_specification *requested,
                              Tercet__Pb__TableDescriptor *d);
+
+/* See schema/simple_settings.h. Requested values are as in api_create_table.settings. */
+void exec__start_simple_settings(const unsigned requested[SCHEMA_SETTING_COUNT],
+                                 Tercet__Pb__TableDescriptor *d);
+void exec__restore_simple_settings(const Tercet__Pb__TableDescriptor *from,
+                                   Tercet__Pb__TableDescriptor *d);
+/* A request for the current value does not count toward the limit on changes. */
+enum api_error exec__set_simple_setting(const struct exec_settings *c,
+                                        const struct schema_setting *s, unsigned requested,
+                                        Tercet__Pb__TableDescriptor *d);
 
 /* Append the current time to a list of change times. Returns API_LIMIT_EXCEEDED, with the message
  * `what`, if the list already has `max` changes within the last `window_ms`. */
@@ -80,6 +86,5 @@ enum api_error exec__count_decrease(const struct exec_settings *c, uint64_t *las
                                     uint32_t *decreases);
 /* Return the number of decreases in the current UTC day. */
 uint32_t exec__decreases_today(uint64_t last_decrease_ms, uint32_t decreases, uint64_t now_ms);
-const char *exec__class_name(unsigned table_class);
 
 #endif

@@ -24,12 +24,13 @@ static const char *index_updated(const Tercet__Pb__TableDescriptor *d) {
     return NULL;
 }
 
-/* Reject a change while another is in progress. Deletion protection and warm throughput can be
+/* Reject a change while another is in progress. Warm throughput and some simple settings can be
  * changed even while the table is UPDATING. */
 static enum api_error refuse_busy(struct exec_op *op, const struct api_update_table *in,
                                   const Tercet__Pb__TableDescriptor *d) {
+    const struct schema_setting *setting = api_updated_setting(in);
     bool updating = exec__local_status(d) == TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
-    if (updating && (in->deletion_protection != API_UNSET || has_warm(in)))
+    if (updating && ((setting && !setting->sets_updating) || has_warm(in)))
         return API_OK;
     if (updating && exec__deletes_new_index(in, d))
         return API_OK;
@@ -57,14 +58,13 @@ static enum api_error apply_settings(const struct exec_settings *c,
         error = exec__set_warm(c, in->warm, d);
     if (error == API_OK && in->sse)
         error = exec__change_encryption(c, in->sse, d);
-    if (error == API_OK && in->table_class)
-        error = exec__set_class(c, in->table_class, d);
+    for (size_t i = 0; error == API_OK && i < SCHEMA_SETTING_COUNT; i++)
+        if (in->settings[i])
+            error = exec__set_simple_setting(c, &schema_simple_settings[i], in->settings[i], d);
     if (error == API_OK)
         error = exec__change_indexes(c, in, d);
     if (error == API_OK && in->stream)
         error = exec__set_stream(c, in->stream, d);
-    if (in->deletion_protection != API_UNSET)
-        d->deletion_protection = in->deletion_protection == API_TRUE;
     return error;
 }
 
@@ -80,6 +80,7 @@ static enum api_error set_disassociation_protection(struct exec_op *op, bool ena
 
 static enum api_error apply_table_update(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_update_table *in = op->req->input;
+    const struct schema_setting *setting = api_updated_setting(in);
     struct exec_settings c = exec__settings(op);
     enum api_error error = refuse_busy(op, in, d);
     if (error == API_OK && in->disassociation_protection != API_UNSET)
@@ -87,10 +88,11 @@ static enum api_error apply_table_update(struct exec_op *op, Tercet__Pb__TableDe
     if (error == API_OK)
         error = apply_settings(&c, in, d);
     /* Only these changes need work by autoadmin. A stream has its own state. */
-    if (error == API_OK &&
-        (in->billing_mode || in->throughput || in->table_class || in->index_updates.count))
+    if (error == API_OK && (in->billing_mode || in->throughput ||
+                            (setting && setting->sets_updating) || in->index_updates.count))
         d->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
-    return error || in->deletion_protection != API_UNSET ? error : exec__change_synchronize(op);
+    const bool is_local = setting && setting->scope == SCHEMA_ONE_REGION;
+    return error || is_local ? error : exec__change_synchronize(op);
 }
 
 static void show_old_index_throughput(const struct api_table_description *old,

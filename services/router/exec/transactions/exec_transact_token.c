@@ -47,7 +47,8 @@ static void create_table(struct transact *t) {
                                         .attribute_definitions = {true, &attribute, 1},
                                         .key_schema = {true, &key, 1},
                                         .billing_mode = API_BILLING_ON_DEMAND,
-                                        .deletion_protection = API_TRUE};
+                                        .settings[SCHEMA_SETTING_DeletionProtectionEnabled] =
+                                            API_TRUE};
     struct exec_settings settings = exec__settings(t->op);
     Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
     TC_ASSERT(d != NULL);

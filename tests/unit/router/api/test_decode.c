@@ -132,7 +132,7 @@ static void create_table_is_decoded(void **state) {
     assert_int_equal(d[1].type, API_ATTRIBUTE_N);
     assert_int_equal(k[1].type, API_KEY_RANGE);
     assert_int_equal(in->throughput->write_units.value, 6);
-    assert_int_equal(in->deletion_protection, API_TRUE);
+    assert_int_equal(in->settings[SCHEMA_SETTING_DeletionProtectionEnabled], API_TRUE);
     assert_int_equal(in->stream->enabled, API_FALSE);
 }
 

@@ -174,8 +174,8 @@ static void tables_are_written(void **state) {
     t.key_count = 1;
     t.max_write_units = -1;
     t.warm_growing = true;
-    t.table_class = TC_SLICE_LIT("STANDARD");
-    t.class_changed_ms = 2000;
+    t.settings[SCHEMA_SETTING_TableClass].text = TC_SLICE_LIT("STANDARD");
+    t.settings[SCHEMA_SETTING_TableClass].changed_ms = 2000;
     api_write_table(&out, "TableDescription", &t);
     tc_buf_append_u8(&out, 0);
     assert_non_null(strstr((char *)out.data, "\"BillingModeSummary\":{\"BillingMode\":"

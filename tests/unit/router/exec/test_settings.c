@@ -245,18 +245,23 @@ void settings_warm_after_merge(void **state) {
 
 void settings_class(void **state) {
     (void)state;
+    const struct schema_setting *s = &schema_simple_settings[SCHEMA_SETTING_TableClass];
+    assert_true(schema_setting_allows(s, TC_SLICE_EMPTY));
+    assert_true(schema_setting_allows(s, TC_SLICE_LIT("STANDARD_INFREQUENT_ACCESS")));
+    assert_false(schema_setting_allows(s, TC_SLICE_LIT("STANDARD_")));
+    assert_false(schema_setting_allows(s, TC_SLICE_LIT(SCHEMA_TABLE_CLASSES)));
     struct fixture f = new_fixture(true, 0, 0);
-    assert_int_equal(exec__set_class(&f.c, 1, f.d), API_OK);
+    assert_int_equal(exec__set_simple_setting(&f.c, s, 1, f.d), API_OK);
     assert_int_equal(f.d->n_class_changes_ms, 0); /* the class did not change */
-    assert_int_equal(exec__set_class(&f.c, 2, f.d), API_OK);
+    assert_int_equal(exec__set_simple_setting(&f.c, s, 2, f.d), API_OK);
     assert_string_equal(f.d->table_class, "STANDARD_INFREQUENT_ACCESS");
-    assert_int_equal(exec__set_class(&f.c, 1, f.d), API_OK);
+    assert_int_equal(exec__set_simple_setting(&f.c, s, 1, f.d), API_OK);
     f.c.now_ms = START_MS + UINT64_C(30) * DAY_MS - 1;
-    expect_rejected(&f, exec__set_class(&f.c, 2, f.d), API_LIMIT_EXCEEDED,
+    expect_rejected(&f, exec__set_simple_setting(&f.c, s, 2, f.d), API_LIMIT_EXCEEDED,
                     "Subscriber limit exceeded: Updates to TableClass are limited to 2 times in 30 "
                     "day(s).");
     f.c.now_ms++;
-    assert_int_equal(exec__set_class(&f.c, 2, f.d), API_OK);
+    assert_int_equal(exec__set_simple_setting(&f.c, s, 2, f.d), API_OK);
     assert_int_equal(f.d->class_changes_ms[f.d->n_class_changes_ms - 1], f.c.now_ms);
     deinit_fixture(&f);
 }
