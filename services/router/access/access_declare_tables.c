@@ -129,7 +129,7 @@ void access__get_records(struct access_request *a) {
 
 /* ---- operations on a table or a stream */
 
-static struct access_need *need_resource(struct access_request *a, struct tc_slice arn) {
+struct access_need *access__need_resource(struct access_request *a, struct tc_slice arn) {
     struct api_stream_arn stream;
     if (!api_stream_arn_read(arn, &stream))
         return need_table(a, arn);
@@ -139,22 +139,7 @@ static struct access_need *need_resource(struct access_request *a, struct tc_sli
 
 void access__resource_policy(struct access_request *a) {
     const struct api_resource_policy *in = a->req->input;
-    need_resource(a, in->arn);
-}
-
-void access__tag(struct access_request *a) {
-    const struct api_tag_resource *in = a->req->input;
-    need_resource(a, in->arn)->new_tags = &in->tags;
-}
-
-void access__untag(struct access_request *a) {
-    const struct api_untag_resource *in = a->req->input;
-    need_resource(a, in->arn)->removed_tags = &in->keys;
-}
-
-void access__list_tags(struct access_request *a) {
-    const struct api_list_tags *in = a->req->input;
-    need_resource(a, in->arn);
+    access__need_resource(a, in->arn);
 }
 
 /* ---- operations that are not implemented */

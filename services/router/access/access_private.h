@@ -88,7 +88,7 @@ struct access_need *access__need_arn(struct access_request *a, const char *actio
 struct access_need *access__need_table(struct access_request *a, const char *action,
                                        struct tc_slice table, struct tc_slice index);
 
-/* access_declare_*.c and access_console.c: each of these functions adds the needs of a->req. */
+/* Each of these functions adds the needs of a->req. */
 #define OP(name, id, shape, execute, forward_by, declare, ...)                                     \
     void declare(struct access_request *a);
 #include "schema/operations.inc"
@@ -96,6 +96,8 @@ struct access_need *access__need_table(struct access_request *a, const char *act
 /* access_declare_tables.c: add the needs for a table that will receive a copy of another table's
  * items. */
 void access__need_copy(struct access_request *a, struct api_arn table);
+/* Add a need for the request's own action on a table or a stream. */
+struct access_need *access__need_resource(struct access_request *a, struct tc_slice arn);
 
 /* access.c */
 /* Decide a need that is not one of the request's, without denying the request. */

@@ -2,13 +2,20 @@
 
 #include "base/sort.h"
 
+bool api_check_nothing(struct api_decoder *d, const void *input) {
+    (void)d;
+    (void)input;
+    return true;
+}
+
 static const struct api_op_info ops[] = {
-#define OP(op_name, id, op_shape, execute, member, declare, ...)                                   \
+#define OP(op_name, id, op_shape, execute, member, declare, op_check, ...)                         \
     {.name = #op_name,                                                                             \
      .row = API_ROW_##op_name,                                                                     \
      .op = id,                                                                                     \
      .shape = &op_shape,                                                                           \
      .forward_by = member,                                                                         \
+     .check = op_check,                                                                            \
      .plane = __VA_ARGS__},
 #include "schema/operations.inc"
 };

@@ -87,8 +87,8 @@ enum api_plane {
     API_PLANE_CHANGE, /* anything else */
 };
 
-/* A row of schema/operations.inc, which describes the columns. It omits `declare` and `execute`, so
- * that the decoder can be linked without them. */
+/* A row of schema/operations.inc, which describes the columns. The arrays for `declare` and
+ * `execute` are in access.c and exec.c. */
 struct api_op_info {
     const char *name;
     enum api_row row;
@@ -115,38 +115,15 @@ const struct api_op_info *api_op_find(struct tc_slice target);
 /* Return all operations except the console's, for tools and tests. */
 const struct api_op_info *api_op_all(size_t *ret_count);
 
-#define OP(name, id, shape, ...) extern const struct api_shape shape;
+#define OP(name, id, shape, execute, forward_by, declare, check, ...)                              \
+    extern const struct api_shape shape;                                                           \
+    bool check(struct api_decoder *d, const void *input);
 #include "schema/operations.inc"
 
-bool api_check_create_table(struct api_decoder *d, const void *input);
-bool api_check_update_table(struct api_decoder *d, const void *input);
-bool api_check_tag_resource(struct api_decoder *d, const void *input);
-bool api_check_untag_resource(struct api_decoder *d, const void *input);
-bool api_check_list_tags(struct api_decoder *d, const void *input);
-bool api_check_resource_policy(struct api_decoder *d, const void *input);
-bool api_check_list_insights(struct api_decoder *d, const void *input);
 bool api_check_tags(struct api_decoder *d, const struct api_list *tags); /* of api_tag */
+bool api_check_tag_keys(struct api_decoder *d, const struct api_slices *keys);
 bool api_mix_write_item(struct api_decoder *d, const void *input);
 bool api_mix_update_item(struct api_decoder *d, const void *input);
 bool api_mix_get_item(struct api_decoder *d, const void *input);
-bool api_check_write_item(struct api_decoder *d, const void *input);
-bool api_check_update_item(struct api_decoder *d, const void *input);
-bool api_check_get_item(struct api_decoder *d, const void *input);
-bool api_check_query(struct api_decoder *d, const void *input);
-bool api_check_scan(struct api_decoder *d, const void *input);
-bool api_check_batch_get(struct api_decoder *d, const void *input);
-bool api_check_batch_write(struct api_decoder *d, const void *input);
-bool api_check_transact(struct api_decoder *d, const void *input);
-bool api_check_restore_point(struct api_decoder *d, const void *input);
-bool api_check_restore_backup(struct api_decoder *d, const void *input);
-bool api_check_arn_only(struct api_decoder *d, const void *input);
-bool api_check_export(struct api_decoder *d, const void *input);
-bool api_check_import(struct api_decoder *d, const void *input);
-bool api_check_start_bulk(struct api_decoder *d, const void *input);
-bool api_check_bulk_only(struct api_decoder *d, const void *input);
-bool api_check_describe_stream(struct api_decoder *d, const void *input);
-bool api_check_get_iterator(struct api_decoder *d, const void *input);
-bool api_check_disable_kinesis(struct api_decoder *d, const void *input);
-bool api_check_update_kinesis(struct api_decoder *d, const void *input);
 
 #endif

@@ -250,19 +250,6 @@ struct api_update_ttl {
     struct api_ttl_specification *ttl;
 };
 
-struct api_tag_resource {
-    struct tc_slice arn; /* validated as a table ARN */
-    struct api_list tags;
-};
-struct api_untag_resource {
-    struct tc_slice arn;
-    struct api_slices keys;
-};
-struct api_list_tags {
-    struct tc_slice arn;
-    struct tc_slice next_token;
-};
-
 /* PutResourcePolicy, GetResourcePolicy and DeleteResourcePolicy. */
 struct api_resource_policy {
     struct tc_slice arn; /* validated as the ARN of a table or a stream */

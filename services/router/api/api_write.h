@@ -172,12 +172,6 @@ void api_write_list_tables_name(struct tc_buf *out, struct tc_slice name);
 /* last.data is NULL on the final page. */
 void api_write_list_tables_end(struct tc_buf *out, struct tc_slice last);
 
-/* ListTagsOfResource: call api_write_tags_begin, then api_write_tag for each tag, then
- * api_write_tags_end. */
-void api_write_tags_begin(struct tc_buf *out);
-void api_write_tag(struct tc_buf *out, struct tc_slice key, struct tc_slice value);
-void api_write_tags_end(struct tc_buf *out);
-
 /* UpdateTimeToLive echoes the request. */
 void api_write_ttl(struct tc_buf *out, bool enabled, struct tc_slice attribute);
 

@@ -42,6 +42,15 @@ static void check_tags(const struct api_list *list) {
         TC_ASSERT(t[i].key.len > 0 && t[i].value.data != NULL);
 }
 
+/* Find a parameter of an operation whose struct is private. */
+static const void *parameter(const struct api_op_info *op, const void *input, const char *name) {
+    size_t i = 0;
+    while (i < op->shape->count && strcmp(op->shape->fields[i].name, name) != 0)
+        i++;
+    TC_ASSERT(i < op->shape->count);
+    return (const char *)input + op->shape->fields[i].offset;
+}
+
 static void check_tables(const struct api_op_info *op, const void *input) {
     if (op->op == API_OP_CREATE_TABLE) {
         const struct api_create_table *in = input;
@@ -51,12 +60,14 @@ static void check_tables(const struct api_op_info *op, const void *input) {
         TC_ASSERT(in->billing_mode == API_BILLING_ON_DEMAND || in->throughput != NULL);
         check_tags(&in->tags);
     } else if (op->op == API_OP_TAG_RESOURCE) {
-        const struct api_tag_resource *in = input;
-        TC_ASSERT(api_is_name(api_arn_name(in->arn)) && in->tags.count > 0);
-        check_tags(&in->tags);
+        const struct tc_slice *arn = parameter(op, input, "ResourceArn");
+        const struct api_list *tags = parameter(op, input, "Tags");
+        TC_ASSERT(api_is_name(api_arn_name(*arn)) && tags->count > 0);
+        check_tags(tags);
     } else if (op->op == API_OP_UNTAG_RESOURCE) {
-        const struct api_untag_resource *in = input;
-        TC_ASSERT(api_is_name(api_arn_name(in->arn)) && in->keys.count <= API_TAGS_MAX);
+        const struct tc_slice *arn = parameter(op, input, "ResourceArn");
+        const struct api_slices *keys = parameter(op, input, "TagKeys");
+        TC_ASSERT(api_is_name(api_arn_name(*arn)) && keys->count <= API_TAGS_MAX);
     } else if (op->op == API_OP_UPDATE_TTL) {
         const struct api_update_ttl *in = input;
         TC_ASSERT(in->ttl != NULL && in->ttl->enabled != API_UNSET && in->ttl->attribute.len > 0);

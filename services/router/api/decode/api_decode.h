@@ -69,5 +69,7 @@ void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_
 /* For validation rules: record an error and return false. */
 bool api_invalid(struct api_decoder *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 bool api_reject(struct api_decoder *d, enum api_error error, const char *text);
+/* Shorten a value for an error message. An absent one becomes "null". */
+struct tc_slice api_quotable(struct tc_slice s);
 
 #endif

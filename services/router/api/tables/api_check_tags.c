@@ -1,12 +1,9 @@
 /* Validation of tags. All tags are checked before any is changed. */
 #include "base/utf8.h"
 #include "router/api/decode/api_decode.h"
-#include "router/api/streams/api_stream_arn.h"
-#include "schema/arn.h"
 
 #include <locale.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <wctype.h>
 
 static locale_t unicode;
@@ -54,7 +51,7 @@ static bool is_reserved(struct tc_slice key) {
            (key.data[2] | 32) == 's' && key.data[3] == ':';
 }
 
-static struct tc_slice quotable_text(struct tc_slice s) {
+struct tc_slice api_quotable(struct tc_slice s) {
     if (s.data == NULL)
         return TC_SLICE_LIT("null");
     return s.len > API_VALUE_TEXT_BYTES_MAX
@@ -65,10 +62,10 @@ static struct tc_slice quotable_text(struct tc_slice s) {
 static bool check_key(struct api_decoder *d, struct tc_slice key) {
     if (!is_text(key, 1, API_TAG_KEY_CHARS_MAX))
         return api_invalid(d, "The Tag Key provided is invalid, Key: %.*s",
-                           TC_SLICE_ARGS(quotable_text(key)));
+                           TC_SLICE_ARGS(api_quotable(key)));
     if (is_reserved(key))
         return api_invalid(d, "Tag Key cannot be prefixed with aws:, Key: %.*s",
-                           TC_SLICE_ARGS(quotable_text(key)));
+                           TC_SLICE_ARGS(api_quotable(key)));
     return true;
 }
 
@@ -88,7 +85,7 @@ bool api_check_tags(struct api_decoder *d, const struct api_list *tags) {
             return false;
         if (!is_text(t[i].value, 0, API_TAG_VALUE_CHARS_MAX))
             return api_invalid(d, "The Tag Value provided is invalid, Value: %.*s",
-                               TC_SLICE_ARGS(quotable_text(t[i].value)));
+                               TC_SLICE_ARGS(api_quotable(t[i].value)));
         for (size_t k = 0; k < i; k++)
             if (tc_slice_eq(t[k].key, t[i].key))
                 return api_invalid(
@@ -98,57 +95,9 @@ bool api_check_tags(struct api_decoder *d, const struct api_list *tags) {
     return true;
 }
 
-/* ARNs of other accounts or services are denied, without revealing whether the resource exists. */
-static bool deny_access(struct api_decoder *d, const char *op, struct tc_slice arn) {
-    char text[512];
-    (void)snprintf(text, sizeof text,
-                   "User is not authorized to perform: dynamodb:%s on resource: %.*s", op,
-                   TC_SLICE_ARGS(quotable_text(arn)));
-    return api_reject(d, API_ACCESS_DENIED, text);
-}
-
-static bool check_arn(struct api_decoder *d, const char *op, struct tc_slice arn) {
-    struct tc_slice name;
-    struct api_stream_arn stream;
-    if (arn.data == NULL)
-        return api_invalid(d, "Invalid TableArn");
-    if (!tc_slice_has_prefix(arn, TC_SLICE_LIT("arn:")))
-        return api_invalid(
-            d, "One or more parameter values were invalid: ARNs must start with 'arn:': %.*s",
-            TC_SLICE_ARGS(quotable_text(arn)));
-    if (api_arn_foreign(arn))
-        return deny_access(d, op, arn);
-    if (!api_arn_table(arn, &name) && !api_stream_arn_read(arn, &stream))
-        return api_invalid(d, "Invalid TableArn: Invalid ResourceArn provided as input %.*s",
-                           TC_SLICE_ARGS(quotable_text(arn)));
-    return true;
-}
-
-bool api_check_tag_resource(struct api_decoder *d, const void *input) {
-    const struct api_tag_resource *in = input;
-    if (!check_arn(d, "TagResource", in->arn))
-        return false;
-    if (in->tags.count == 0)
-        return api_invalid(d, "Atleast one Tag needs to be provided as Input.");
-    return api_check_tags(d, &in->tags);
-}
-
-bool api_check_untag_resource(struct api_decoder *d, const void *input) {
-    const struct api_untag_resource *in = input;
-    if (!check_arn(d, "UntagResource", in->arn))
-        return false;
-    if (in->keys.count == 0)
-        return api_invalid(d, "Atleast one Tag Key needs to be provided as Input.");
-    for (size_t i = 0; i < in->keys.count; i++)
-        if (!check_key(d, in->keys.items[i]))
+bool api_check_tag_keys(struct api_decoder *d, const struct api_slices *keys) {
+    for (size_t i = 0; i < keys->count; i++)
+        if (!check_key(d, keys->items[i]))
             return false;
-    return check_number(d, in->keys.count);
-}
-
-/* All tags of a table fit in one response, so no NextToken is ever valid. */
-bool api_check_list_tags(struct api_decoder *d, const void *input) {
-    const struct api_list_tags *in = input;
-    if (in->next_token.data != NULL)
-        return api_invalid(d, "Invalid NextToken");
-    return check_arn(d, "ListTagsOfResource", in->arn);
+    return check_number(d, keys->count);
 }

@@ -109,7 +109,7 @@ static const struct api_field tag_rows[] = {
     STRING_ROW("Key", api_tag, key),
     STRING_ROW("Value", api_tag, value),
 };
-LOCAL_SHAPE(tag_shape, tag_rows, api_tag, "Tag");
+SHARED_SHAPE(api__shape_tag, tag_rows, api_tag, "Tag");
 
 #define TABLE_SETTING_ROWS(type)                                                                   \
     ENUM_ROW("BillingMode", type, billing_mode, "PROVISIONED, PAY_PER_REQUEST"),                   \
@@ -135,7 +135,7 @@ static const struct api_field create_table_rows[] = {
     TABLE_UNITS_ROWS(api_create_table),
     LIST_ROW("GlobalSecondaryIndexes", api_create_table, global_indexes, &api__shape_global_index),
     LIST_ROW("LocalSecondaryIndexes", api_create_table, local_indexes, &api__shape_local_index),
-    LIST_ROW("Tags", api_create_table, tags, &tag_shape),
+    LIST_ROW("Tags", api_create_table, tags, &api__shape_tag),
     STRING_ROW("ResourcePolicy", api_create_table, resource_policy),
     REFUSED_ROW("GlobalTableSourceArn"),
     REFUSED_ROW("VectorIndexes"),
@@ -185,25 +185,3 @@ static const struct api_field update_ttl_rows[] = {
      NULL, 0, 0},
 };
 SHAPE(api_shape_update_ttl, update_ttl_rows, api_update_ttl);
-
-#define ARN_ROW(type)                                                                              \
-    { "ResourceArn", API_KIND_STRING, 0, AT(type, arn), NULL, NULL, 1, 1283 }
-
-static const struct api_field tag_resource_rows[] = {
-    ARN_ROW(api_tag_resource),
-    {"Tags", API_KIND_STRUCT_LIST, API_REQUIRED, AT(api_tag_resource, tags), &tag_shape, NULL, 0,
-     0},
-};
-SHAPE(api_shape_tag_resource, tag_resource_rows, api_tag_resource);
-
-static const struct api_field untag_resource_rows[] = {
-    ARN_ROW(api_untag_resource),
-    {"TagKeys", API_KIND_STRING_LIST, API_REQUIRED, AT(api_untag_resource, keys), NULL, NULL, 0, 0},
-};
-SHAPE(api_shape_untag_resource, untag_resource_rows, api_untag_resource);
-
-static const struct api_field list_tags_rows[] = {
-    ARN_ROW(api_list_tags),
-    STRING_ROW("NextToken", api_list_tags, next_token),
-};
-SHAPE(api_shape_list_tags, list_tags_rows, api_list_tags);

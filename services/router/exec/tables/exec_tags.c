@@ -1,4 +1,8 @@
 /* TagResource, UntagResource, ListTagsOfResource. */
+#include "router/access/access_private.h"
+#include "router/api/decode/api_decode.h"
+#include "router/api/decode/api_shapes_private.h"
+#include "router/api/streams/api_stream_arn.h"
 #include "router/exec/policies/exec_stream_property.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/replicas/exec_replica_view.h"
@@ -6,9 +10,113 @@
 #include "router/exec/tables/exec_table.h"
 
 #include "core/cluster/format_levels.h"
+#include "core/json/json.h"
 #include "schema/arn.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+
+/* ---- parameters */
+
+struct tag_request {
+    struct tc_slice arn;  /* of a table or a stream */
+    struct api_list tags; /* of api_tag */
+    struct api_slices keys;
+    struct tc_slice next_token;
+};
+
+#define ARN_ROW(type)                                                                              \
+    { "ResourceArn", API_KIND_STRING, 0, AT(type, arn), NULL, NULL, 1, 1283 }
+
+static const struct api_field tag_resource_rows[] = {
+    ARN_ROW(tag_request),
+    {"Tags", API_KIND_STRUCT_LIST, API_REQUIRED, AT(tag_request, tags), &api__shape_tag, NULL, 0,
+     0},
+};
+SHAPE(api_shape_tag_resource, tag_resource_rows, tag_request);
+
+static const struct api_field untag_resource_rows[] = {
+    ARN_ROW(tag_request),
+    {"TagKeys", API_KIND_STRING_LIST, API_REQUIRED, AT(tag_request, keys), NULL, NULL, 0, 0},
+};
+SHAPE(api_shape_untag_resource, untag_resource_rows, tag_request);
+
+static const struct api_field list_tags_rows[] = {
+    ARN_ROW(tag_request),
+    STRING_ROW("NextToken", tag_request, next_token),
+};
+SHAPE(api_shape_list_tags, list_tags_rows, tag_request);
+
+/* ---- validation */
+
+/* ARNs of other accounts or services are denied, without revealing whether the resource exists. */
+static bool deny_access(struct api_decoder *d, const char *op, struct tc_slice arn) {
+    char text[512];
+    (void)snprintf(text, sizeof text,
+                   "User is not authorized to perform: dynamodb:%s on resource: %.*s", op,
+                   TC_SLICE_ARGS(api_quotable(arn)));
+    return api_reject(d, API_ACCESS_DENIED, text);
+}
+
+static bool check_arn(struct api_decoder *d, const char *op, struct tc_slice arn) {
+    struct tc_slice name;
+    struct api_stream_arn stream;
+    if (arn.data == NULL)
+        return api_invalid(d, "Invalid TableArn");
+    if (!tc_slice_has_prefix(arn, TC_SLICE_LIT("arn:")))
+        return api_invalid(
+            d, "One or more parameter values were invalid: ARNs must start with 'arn:': %.*s",
+            TC_SLICE_ARGS(api_quotable(arn)));
+    if (api_arn_foreign(arn))
+        return deny_access(d, op, arn);
+    if (!api_arn_table(arn, &name) && !api_stream_arn_read(arn, &stream))
+        return api_invalid(d, "Invalid TableArn: Invalid ResourceArn provided as input %.*s",
+                           TC_SLICE_ARGS(api_quotable(arn)));
+    return true;
+}
+
+bool api_check_tag_resource(struct api_decoder *d, const void *input) {
+    const struct tag_request *in = input;
+    if (!check_arn(d, "TagResource", in->arn))
+        return false;
+    if (in->tags.count == 0)
+        return api_invalid(d, "Atleast one Tag needs to be provided as Input.");
+    return api_check_tags(d, &in->tags);
+}
+
+bool api_check_untag_resource(struct api_decoder *d, const void *input) {
+    const struct tag_request *in = input;
+    if (!check_arn(d, "UntagResource", in->arn))
+        return false;
+    if (in->keys.count == 0)
+        return api_invalid(d, "Atleast one Tag Key needs to be provided as Input.");
+    return api_check_tag_keys(d, &in->keys);
+}
+
+/* All tags of a table fit in one response, so no NextToken is ever valid. */
+bool api_check_list_tags(struct api_decoder *d, const void *input) {
+    const struct tag_request *in = input;
+    if (in->next_token.data != NULL)
+        return api_invalid(d, "Invalid NextToken");
+    return check_arn(d, "ListTagsOfResource", in->arn);
+}
+
+/* ---- permissions */
+
+void access__tag(struct access_request *a) {
+    const struct tag_request *in = a->req->input;
+    access__need_resource(a, in->arn)->new_tags = &in->tags;
+}
+
+void access__untag(struct access_request *a) {
+    const struct tag_request *in = a->req->input;
+    access__need_resource(a, in->arn)->removed_tags = &in->keys;
+}
+
+void access__list_tags(struct access_request *a) {
+    const struct tag_request *in = a->req->input;
+    access__need_resource(a, in->arn);
+}
 
 /* ---- the tags in a record */
 
@@ -83,28 +191,29 @@ void exec__drop_tags(const struct api_slices *keys, Tercet__Pb__TableDescriptor 
 /* ---- the operations */
 
 static struct tc_slice arn_of(const struct exec_op *op) {
-    const struct api_tag_resource *tag = op->req->input;
-    const struct api_untag_resource *untag = op->req->input;
-    const struct api_list_tags *list = op->req->input;
-    if (op->req->op->op == API_OP_LIST_TAGS)
-        return list->arn;
-    return op->req->op->op == API_OP_TAG_RESOURCE ? tag->arn : untag->arn;
+    const struct tag_request *in = op->req->input;
+    return in->arn;
 }
 
 static enum api_error change_tags(struct exec_op *op, struct tag_set set) {
-    const struct api_tag_resource *tag = op->req->input;
-    const struct api_untag_resource *untag = op->req->input;
+    const struct tag_request *in = op->req->input;
     if (op->req->op->op == API_OP_TAG_RESOURCE)
-        return add_tags(&op->diag, &tag->tags, set);
-    drop_tags(&untag->keys, set);
+        return add_tags(&op->diag, &in->tags, set);
+    drop_tags(&in->keys, set);
     return API_OK;
 }
 
 static void respond_with_tags(struct exec_op *op, Tercet__Pb__Tag *const *tags, size_t count) {
-    api_write_tags_begin(op->req->out);
-    for (size_t i = 0; i < count; i++)
-        api_write_tag(op->req->out, tc_slice_str(tags[i]->key), tc_slice_str(tags[i]->value));
-    api_write_tags_end(op->req->out);
+    struct tc_buf *out = op->req->out;
+    json_begin(out);
+    json_add_array(out, "Tags");
+    for (size_t i = 0; i < count; i++) {
+        json_add_object(out, NULL);
+        json_add_string(out, "Key", tc_slice_str(tags[i]->key));
+        json_add_string(out, "Value", tc_slice_str(tags[i]->value));
+        json_close(out, "}");
+    }
+    json_close(out, "]}");
     exec__complete(op);
 }
 

@@ -208,15 +208,6 @@ static void tables_are_written(void **state) {
 static void settings_are_written(void **state) {
     (void)state;
     struct tc_buf out = {0};
-    api_write_tags_begin(&out);
-    api_write_tags_end(&out);
-    expect_json(&out, "{\"Tags\":[]}");
-    api_write_tags_begin(&out);
-    api_write_tag(&out, TC_SLICE_LIT("a"), TC_SLICE_LIT(""));
-    api_write_tag(&out, TC_SLICE_LIT("b"), TC_SLICE_LIT("x y"));
-    api_write_tags_end(&out);
-    expect_json(&out,
-                "{\"Tags\":[{\"Key\":\"a\",\"Value\":\"\"},{\"Key\":\"b\",\"Value\":\"x y\"}]}");
     api_write_ttl(&out, false, TC_SLICE_LIT("t"));
     expect_json(&out, "{\"TimeToLiveSpecification\":{\"Enabled\":false,\"AttributeName\":\"t\"}}");
     tc_buf_deinit(&out);
