@@ -261,7 +261,9 @@ static tc_err replace_history(struct history *h, const Tercet__Pb__RestorePlan *
         TC_TRY(objstore_put(o, key, tc_buf_slice(&h->object)));
     TC_TRY(archive_timeline_begin(o, offline_node_random(NULL)));
     TC_TRY(objstore_remove_all(o, PINS_UNDO_RUNNING_PREFIX));
-    return pins_remove_plan(o, h->plan_key);
+    /* The undo is complete, and cannot be repeated once a part of the kept history is deleted. */
+    TC_IGNORE(pins_remove_plan(o, h->plan_key)); /* the scrubber deletes what is left */
+    return TC_OK;
 }
 
 static tc_err offer_history(void *user, const char *key, uint64_t size_bytes) {
