@@ -1,6 +1,7 @@
 /* Snapshots and their records. */
 #include "fixture.h"
 
+#include "base/assert.h"
 #include "iam/iam_private.h"
 
 static tc_err apply(const struct iam_record *records, size_t count,
@@ -100,11 +101,57 @@ static void test_damaged_records_load_or_are_rejected(void **state) {
     }
 }
 
+/* Apply the last change again, with the first occurrence of `from` overwritten by `to`. */
+static void expect_rejected(const char *from, const char *to) {
+    const struct iam_record record = {fx.change.name, tc_arena_dup(&fx.arena, fx.change.data)};
+    const struct tc_slice damage = tc_slice_str(to);
+    void *at = memmem(record.data.data, record.data.len, from, strlen(from));
+    TC_ASSERT(at != NULL && damage.len == strlen(from));
+    assert_int_equal(apply(&record, 1, fx.ring), TC_OK);
+    memcpy(at, damage.data, damage.len);
+    if (apply(&record, 1, fx.ring) != TC_ECORRUPT)
+        fail_msg("a record with %s in place of %s was not rejected", to, from);
+}
+
+/* Loading an entity without its invalid policy or statement would lift a denial. */
+static void test_an_invalid_field_rejects_the_record(void **state) {
+    (void)state;
+    static const char *const requests[] = {"PutUserPolicy&UserName=ann",
+                                           "PutGroupPolicy&GroupName=staff",
+                                           "PutRolePolicy&RoleName=job", "CreatePolicy"};
+    static const char *const damages[][2] = {{"Deny", "Denx"},
+                                             {"Effect", "Effecx"},
+                                             {"Action", "Actiox"},
+                                             {"Resource", "Resourcx"},
+                                             {"Condition", "Conditiox"},
+                                             {"Bool", "Boox"},
+                                             {"2012-10-17", "2012-10-16"},
+                                             {"]}", "] "}};
+    const char *policy = POLICY({
+        "Effect" : "Deny",
+        "Action" : "*",
+        "Resource" : "*",
+        "Condition" : {"Bool" : {"aws:SecureTransport" : "false"}}
+    });
+    OK("CreateUser&UserName=ann&Path=/home/");
+    expect_rejected("/home/", "xhome/");
+    OK("CreateGroup&GroupName=staff");
+    OK("CreateRole&RoleName=job&AssumeRolePolicyDocument=" TRUST("000000000000"));
+    expect_rejected("Principal", "Principax");
+    for (size_t i = 0; i < IAM__COUNT(requests); i++) {
+        OK("%s&PolicyName=p&PolicyDocument=%s", requests[i], policy);
+        for (size_t d = 0; d < IAM__COUNT(damages); d++)
+            expect_rejected(damages[d][0], damages[d][1]);
+    }
+    expect_rejected("v1", "v2"); /* the managed policy lacks its default version */
+}
+
 int account_tests(void) {
     const struct CMUnitTest tests[] = {
         TEST(test_a_full_account_shares_its_entities),
         TEST(test_batches_and_conflicts),
         TEST(test_secrets),
+        TEST(test_an_invalid_field_rejects_the_record),
         TEST(test_damaged_records_load_or_are_rejected),
     };
     return cmocka_run_group_tests_name("account", tests, NULL, NULL);

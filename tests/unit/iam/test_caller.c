@@ -77,6 +77,43 @@ static void test_sessions(void **state) {
     assert_null(iam_caller_new_session(fx.account, &s));
 }
 
+static void test_a_boundary_that_is_not_a_policy_allows_nothing(void **state) {
+    (void)state;
+    OK("CreateGroup&GroupName=staff");
+    const char *const ids[] = {element("GroupId"), "ANPA00000000000000999", "x"};
+    OK("PutGroupPolicy&GroupName=staff&PolicyName=p&PolicyDocument=" ALLOW("*", "*"));
+    OK("CreateUser&UserName=ann&PermissionsBoundary=" ADMINISTRATOR);
+    OK("AddUserToGroup&GroupName=staff&UserName=ann");
+    assert_true(allows(user("ann"), "dynamodb:Scan", NULL));
+    for (size_t i = 0; i < IAM__COUNT(ids); i++) {
+        struct iam_account *old = fx.account;
+        Tercet__Pb__IamEntity ann = *entity(IAM_USER, "ann")->record;
+        ann.boundary_id = (char *)ids[i];
+        const struct iam_record record = {tc_slice_str(ann.id),
+                                          proto_arena_pack(&fx.arena, &ann.base)};
+        assert_int_equal(iam_account_apply(old, &record, 1, fx.ring, &fx.account), TC_OK);
+        iam_account_unref(old);
+        assert_false(allows(user("ann"), "dynamodb:Scan", NULL));
+    }
+}
+
+static void test_an_invalid_session_has_no_caller(void **state) {
+    (void)state;
+    OK("CreateRole&RoleName=job&AssumeRolePolicyDocument=" TRUST("000000000000"));
+    struct iam_session s = {.entity_id = tc_slice_str(element("RoleId")),
+                            .name = TC_SLICE_LIT("one"),
+                            .policy = TC_SLICE_LIT(ALLOW("dynamodb:Scan", "*"))};
+    OK("AttachRolePolicy&RoleName=job&PolicyArn=" ADMINISTRATOR);
+    assert_true(allows(iam_caller_new_session(fx.account, &s), "dynamodb:Scan", NULL));
+    while (--s.policy.len > 0)
+        assert_null(iam_caller_new_session(fx.account, &s));
+    OK("CreateGroup&GroupName=staff");
+    s.entity_id = tc_slice_str(element("GroupId"));
+    assert_null(iam_caller_new_session(fx.account, &s));
+    s.entity_id = TC_SLICE_EMPTY; /* a caller without an entity would be the root user */
+    assert_null(iam_caller_new_session(fx.account, &s));
+}
+
 static const char *value_of(const struct iam_caller *caller, const char *key) {
     const struct iam_request request = {
         .origin = {.now_ms = 86401999, .source_ip = TC_SLICE_LIT("::1")}};
@@ -158,6 +195,8 @@ int caller_tests(void) {
         TEST(test_groups_versions_and_boundaries),
         TEST(test_trust_follows_the_user_and_not_the_name),
         TEST(test_sessions),
+        TEST(test_a_boundary_that_is_not_a_policy_allows_nothing),
+        TEST(test_an_invalid_session_has_no_caller),
         TEST(test_global_keys),
         TEST(test_narrowing_remembers_no_decision),
     };
