@@ -26,6 +26,7 @@
 #include "engine/system/system.h"
 #include "env/sim/sim.h"
 #include "scrub/run/run.h"
+#include "store_fault.h"
 
 #define OK(call) assert_int_equal(call, TC_OK)
 
@@ -256,6 +257,93 @@ static void test_undo_without_a_restore_point(void **state) {
     world_deinit(&w);
 }
 
+/* ---- faults of the object store */
+
+/* Discard the caches, as a new process would. */
+static void restart(struct world *w) {
+    intake_free(w->intake);
+    archive_tails_free(w->env.tails);
+    w->intake = intake_new(w->store, /* compress= */ false);
+    w->env.tails = archive_tails_new(w->store);
+}
+
+static uint64_t archived_items(struct world *w) {
+    restart(w);
+    struct reference *r = rebuild(w, UINT64_MAX);
+    const uint64_t count = count_items(r);
+    reference_free(r);
+    return count;
+}
+
+static void rewind_with_fault(struct store_fault *f, uint32_t format_level) {
+    struct world w;
+    struct tc_buf object = {0}, why = {0};
+    Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
+    const struct restore_timeline line = {.partition = &p, .table = "t", .at_ms = 7500};
+    p.group_id = GROUP;
+    world_init(&w);
+    w.format_level = format_level;
+    archive(&w, 1, WRITES / 2);
+    archive(&w, WRITES / 2 + 1, WRITES / 2);
+    struct reference *r = rebuild(&w, line.at_ms);
+    OK(restore_timeline_create(&line, r, &object));
+    reference_free(r);
+    restart(&w);
+    store_fault_begin(f, w.store);
+    tc_err err = restore_timeline_archive(tc_buf_slice(&object), w.intake, &why);
+    store_fault_end(f);
+    if (err != TC_OK) {
+        STORE_FAULT_CHECK(f, f->is_hit && why.len > 0);
+        restart(&w);
+        err = restore_timeline_archive(tc_buf_slice(&object), w.intake, &why);
+    }
+    STORE_FAULT_CHECK(f, err == TC_OK && archived_items(&w) == 7);
+    tc_buf_deinit(&object);
+    tc_buf_deinit(&why);
+    world_deinit(&w);
+}
+
+static void test_a_failed_rewind_can_be_repeated(void **state) {
+    (void)state;
+    for (uint32_t format_level = 1; format_level <= 2; format_level++)
+        for (struct store_fault f = {.last_kind = STORE_FAULT_FLIPPED}; store_fault_next(&f);)
+            rewind_with_fault(&f, format_level);
+}
+
+static struct offline_node new_node(struct world *w) {
+    static const struct recovery_reporter reporter = {.message = ignore_message};
+    restart(w);
+    return (struct offline_node){.archive = w->store, .tails = w->env.tails, .reporter = &reporter};
+}
+
+static bool undo(struct world *w, uint64_t id) {
+    const struct offline_node n = new_node(w);
+    return restore_undo_apply(&n, id);
+}
+
+static void test_a_failed_undo_loses_neither_history(void **state) {
+    (void)state;
+    for (struct store_fault f = {.last_kind = STORE_FAULT_UNANSWERED}; store_fault_next(&f);) {
+        struct world w;
+        uint64_t id = 0;
+        world_init(&w);
+        w.group_id = SYSTEM_GID;
+        w.format_level = 2;
+        archive(&w, 1, WRITES);
+        const struct offline_node n = new_node(&w);
+        assert_true(restore_undo_keep(&n, &id));
+        archive(&w, 20, 3);
+        store_fault_begin(&f, w.store);
+        const bool is_done = undo(&w, id);
+        store_fault_end(&f);
+        STORE_FAULT_CHECK(&f, is_done || undo(&w, id));
+        STORE_FAULT_CHECK(&f, archived_items(&w) == WRITES);
+        /* The replaced history is named by its newest write. */
+        STORE_FAULT_CHECK(&f, undo(&w, 22000) && archived_items(&w) == WRITES + 3);
+        world_deinit(&w);
+    }
+}
+
 /* ---- the system's records */
 
 static void put_data(struct reference *r, struct restore_timeline *line, const char *kind,
@@ -383,8 +471,11 @@ static void test_records(void **state) {
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_times), cmocka_unit_test(test_archive_is_rewound),
-        cmocka_unit_test(test_undo_without_a_restore_point), cmocka_unit_test(test_records)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_times),
+                                       cmocka_unit_test(test_archive_is_rewound),
+                                       cmocka_unit_test(test_undo_without_a_restore_point),
+                                       cmocka_unit_test(test_a_failed_rewind_can_be_repeated),
+                                       cmocka_unit_test(test_a_failed_undo_loses_neither_history),
+                                       cmocka_unit_test(test_records)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "objstore/encrypted/manage.h"
 #include "restore/copy/copy.h"
 #include "restore/restore_points/restore_points.h"
+#include "store_fault.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -161,6 +162,26 @@ static void a_power_failure_at_any_step_leaves_one_of_the_two_points(void **stat
         close_both(state);
     }
     assert_true(outcomes[1] > 1 && outcomes[2] > 1);
+}
+
+/* No bits are flipped, because staging relies on the store's own checksums. */
+static void copy_with_faults(const struct side *faulty) {
+    for (struct store_fault f = {.last_kind = STORE_FAULT_MISSING}; store_fault_next(&f);) {
+        open_both(NULL);
+        store_fault_begin(&f, faulty->store);
+        const tc_err err = COPY(.prunes = true);
+        store_fault_end(&f);
+        STORE_FAULT_CHECK(&f, err == TC_OK || f.is_hit);
+        STORE_FAULT_CHECK(&f, restorable_round() == 2 || err != TC_OK);
+        STORE_FAULT_CHECK(&f, COPY(0) == TC_OK && restorable_round() == 2);
+        close_both(NULL);
+    }
+}
+
+static void a_store_fault_leaves_one_of_the_two_points(void **state) {
+    (void)state;
+    copy_with_faults(&source);
+    copy_with_faults(&target);
 }
 
 static void only_new_objects_are_copied(void **state) {
@@ -418,6 +439,7 @@ static void nothing_decrypted_is_stored_in_plain(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_failure_at_any_step_leaves_one_of_the_two_points),
+        cmocka_unit_test(a_store_fault_leaves_one_of_the_two_points),
         cmocka_unit_test(a_paused_run_does_not_undo_a_newer_one),
         cmocka_unit_test(nothing_decrypted_is_stored_in_plain),
         TEST(only_new_objects_are_copied),

@@ -4,6 +4,7 @@
 #include "restore/plan/plan.h"
 #include "rig.h"
 #include "scrub/run/unused.h"
+#include "store_fault.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -126,6 +127,57 @@ static void damage_is_reported(void **state) {
     delete_objects(r, 7, "log/");
     assert_int_equal(read_backup(r, &b), TC_ECORRUPT);
     assert_non_null(memmem(r->why.data, r->why.len, "/log/", 5));
+}
+
+/* The table has a split, a merge and a lock whose outcome is in another table. */
+static void write_varied_history(struct rig *r) {
+    struct fake_archive_log *halves[2];
+    put(r, r->group, 'a', "1");
+    fake_archive_archive(&r->archive, r->group);
+    put(r, r->group, 'b', "1");
+    fake_archive_split(&r->archive, r->group, key_of('m'), halves);
+    fake_archive_archive(&r->archive, r->group);
+    put(r, halves[1], 'x', "1");
+    fake_archive_seal(&r->archive, halves[0], halves[1]);
+    r->group = fake_archive_merge(&r->archive, halves[0], halves[1]);
+    lock(r, 'a', "2", 5);
+    put(r, r->other, 'o', "1");
+    fake_archive_archive(&r->archive, r->other);
+    decide(r, "a", 5);
+}
+
+static void read_with_fault(struct rig *r, struct store_fault *f, bool has_plan) {
+    struct backup b;
+    const char *items = "b=1 x=1 a=2 ";
+    write_varied_history(r);
+    take_backup(r, &b);
+    for (size_t i = 0; i < r->archive.count; i++) {
+        if (!r->archive.logs[i].held)
+            continue;
+        fake_archive_mark(&r->archive, &r->archive.logs[i]);
+        fake_archive_archive(&r->archive, &r->archive.logs[i]);
+    }
+    if (has_plan)
+        assert_int_equal(plan_backup(r, &b), TC_OK);
+    store_fault_begin(f, r->archive.store);
+    const tc_err err = has_plan ? read_backup(r, &b) : read_at(r, b.record.at_ms, TABLE);
+    store_fault_end(f);
+    STORE_FAULT_CHECK(f, err != TC_OK || strcmp(r->seen, items) == 0);
+    STORE_FAULT_CHECK(f, err == TC_OK || (f->is_hit && r->why.len > 0));
+    /* An outage must not be reported as damage, which is permanent. */
+    if (f->kind == STORE_FAULT_REFUSED && f->is_hit)
+        STORE_FAULT_CHECK(f, err == TC_EUNAVAILABLE);
+}
+
+static void a_store_fault_never_yields_other_items(void **state) {
+    const struct rig *r = *state;
+    int (*const set_up_again)(void **) = r->archive.bundled ? setup_bundled : setup;
+    for (int has_plan = 0; has_plan <= 1; has_plan++)
+        for (struct store_fault f = {.last_kind = STORE_FAULT_FLIPPED}; store_fault_next(&f);) {
+            read_with_fault(*state, &f, has_plan);
+            teardown(state);
+            set_up_again(state);
+        }
 }
 
 /* Release 3817545 trims a backup's log to the segment of its last write, and does not retain the
@@ -280,6 +332,7 @@ static void a_sealed_primary_is_not_taken_for_a_deleted_one(void **state) {
 int backup_tests(void) {
     const struct CMUnitTest tests[] = {
         BOTH(a_planned_backup_needs_no_other_table_manifest_or_node),
+        BOTH(a_store_fault_never_yields_other_items),
         BOTH(damage_is_reported),
         cmocka_unit_test_setup_teardown(a_backup_that_was_trimmed_to_its_last_write_is_planned,
                                         setup, teardown),
