@@ -97,6 +97,14 @@ tc_err archive__check_footer(struct tc_slice object, uint32_t magic, struct tc_s
     return TC_OK;
 }
 
+/* The footer's magic repeats four letters of the header's, in reverse: "TERCMAN1" and "NAMC". */
+tc_err archive_verify_footer(struct tc_slice object) {
+    struct tc_reader r = tc_reader(object);
+    struct tc_slice content;
+    (void)tc_reader_bytes(&r, strlen("TER"));
+    return archive__check_footer(object, __builtin_bswap32(tc_reader_u32(&r)), &content);
+}
+
 size_t archive__begin_frame(struct tc_buf *out, const struct archive__frame *frame) {
     size_t from = out->len;
     tc_buf_append_u64(out, frame->magic);

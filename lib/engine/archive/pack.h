@@ -52,5 +52,8 @@ void archive__set_u32(struct tc_buf *out, size_t at, uint32_t v);
 void archive__append_footer(struct tc_buf *out, size_t from, uint32_t magic);
 TC_MUST_USE tc_err archive__check_footer(struct tc_slice object, uint32_t magic,
                                          struct tc_slice *ret_content);
+/* Verify the footer of a manifest, manifest run, bundle, plan or list of positions.
+ *   Errors   TC_ECORRUPT */
+TC_MUST_USE tc_err archive_verify_footer(struct tc_slice object);
 
 #endif

@@ -52,6 +52,7 @@ static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_
     (void)size_bytes;
     tc_buf_clear(&m->object);
     TC_TRY(objstore_get(m->store, staged_key, &m->object));
+    TC_TRY(copy__verify(m->store, key, tc_buf_slice(&m->object)));
     TC_TRY(copy__overwrite(m->store, key, tc_buf_slice(&m->object)));
     TC_TRY(remove_siblings(m->store, key));
     return objstore_remove(m->store, staged_key);
@@ -59,7 +60,9 @@ static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_
 
 tc_err copy__find_committed(struct objstore *o, char ret_prefix[KEY_BYTES]) {
     struct tc_buf id = {0};
-    const tc_err err = objstore_get(o, COMMIT_KEY, &id);
+    tc_err err = objstore_get(o, COMMIT_KEY, &id);
+    if (err == TC_OK)
+        err = copy__verify(o, COMMIT_KEY, tc_buf_slice(&id));
     if (err == TC_OK)
         (void)snprintf(ret_prefix, KEY_BYTES, STAGED_PREFIX "%.*s/",
                        TC_SLICE_ARGS(tc_buf_slice(&id)));

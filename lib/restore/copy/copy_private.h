@@ -50,7 +50,10 @@ TC_MUST_USE tc_err copy__fail(struct archive_copy *c, tc_err err, const char *wh
 TC_MUST_USE tc_err copy__note_read(struct copy_pass *p, const char *what, tc_err err);
 /* Report progress, and return false if the run must end. */
 bool copy__may_continue(const struct copy_pass *p);
-/* Read an object into p->object. `crc` is its expected checksum, or NULL.
+/* Verify `object`, which was read from `o`, if no other object lists its checksum.
+ *   Errors   those of objstore_get */
+TC_MUST_USE tc_err copy__verify(struct objstore *o, const char *key, struct tc_slice object);
+/* Read an object into p->object, and verify it. `crc` is its listed checksum, or NULL.
  *   Errors   those of objstore_get */
 TC_MUST_USE tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key,
                               const uint32_t *crc);

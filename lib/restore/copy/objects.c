@@ -1,7 +1,11 @@
 /* Reads, verifies and stores single objects. */
 #include "base/crc32c.h"
+#include "engine/archive/pack.h"
+#include "engine/archive/timeline.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
+#include "restore/plan/plan.h"
+#include "restore/restore_points/restore_points.h"
 
 tc_err copy__check(struct archive_copy *c, struct objstore *o, tc_err err) {
     if (err != TC_OK && c->why.len == 0)
@@ -31,12 +35,34 @@ bool copy__may_continue(const struct copy_pass *p) {
     return c->may_continue == NULL || c->may_continue(c->user);
 }
 
+static tc_err compare_with_second_read(struct objstore *o, const char *key, struct tc_slice first) {
+    struct tc_buf second = {0};
+    const tc_err err = objstore_get(o, key, &second);
+    const bool is_same = tc_slice_eq(first, tc_buf_slice(&second));
+    tc_buf_deinit(&second);
+    return err == TC_OK && !is_same ? TC_ECORRUPT : err;
+}
+
+tc_err copy__verify(struct objstore *o, const char *key, struct tc_slice object) {
+    const struct tc_slice name = tc_slice_str(key);
+    if (strcmp(key, ARCHIVE_COPY_RUN_KEY) == 0)
+        return TC_OK; /* it is only compared with the id of the pass */
+    if (tc_slice_has_prefix(name, TC_SLICE_LIT(RESTORE_POINTS_PREFIX)))
+        return restore_points_verify(object);
+    const bool has_footer = tc_slice_has_prefix(name, TC_SLICE_LIT("groups/")) ||
+                            tc_slice_has_prefix(name, TC_SLICE_LIT(ARCHIVE_BUNDLE_PREFIX)) ||
+                            tc_slice_has_prefix(name, TC_SLICE_LIT(RESTORE_PLAN_PREFIX));
+    return has_footer ? archive_verify_footer(object) : compare_with_second_read(o, key, object);
+}
+
 tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key, const uint32_t *crc) {
     if (!copy__may_continue(p))
         return copy__fail(p->copy, TC_ECLOSED, "the run was interrupted");
     tc_buf_clear(&p->object);
     TC_TRY(objstore_get(o, key, &p->object));
-    return crc && tc_crc32c(0, p->object.data, p->object.len) != *crc ? TC_ECORRUPT : TC_OK;
+    if (crc == NULL)
+        return copy__verify(o, key, tc_buf_slice(&p->object));
+    return tc_crc32c(0, p->object.data, p->object.len) != *crc ? TC_ECORRUPT : TC_OK;
 }
 
 tc_err copy__overwrite(struct objstore *o, const char *key, struct tc_slice bytes) {

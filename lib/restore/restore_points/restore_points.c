@@ -1,6 +1,7 @@
 #include "restore/restore_points/restore_points.h"
 
 #include "base/minmax.h"
+#include "engine/archive/pack.h"
 #include "objstore/objstore.h"
 
 #include <inttypes.h>
@@ -146,6 +147,10 @@ static tc_err put_point(struct objstore *store, uint64_t ms,
     const tc_err err = objstore_put(store, key, tc_buf_slice(&object));
     tc_buf_deinit(&object);
     return err == TC_EEXISTS ? TC_OK : err;
+}
+
+tc_err restore_points_verify(struct tc_slice object) {
+    return tc_slice_eq(object, TC_SLICE_LIT(TEXT)) ? TC_OK : archive_verify_footer(object);
 }
 
 static tc_err get_positions(struct objstore *store, uint64_t ms, struct archive_positions *ret) {

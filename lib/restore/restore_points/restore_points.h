@@ -83,5 +83,8 @@ TC_MUST_USE tc_err restore_points_rewind(struct objstore *store, uint64_t ms);
 /* Likewise, and set is_partial in the positions of the restore point, which must have some.
  * Errors  those of restore_points_load; the call may be retried */
 TC_MUST_USE tc_err restore_points_rewind_partial(struct objstore *store, uint64_t ms);
+/* Verify the object of a restore point.
+ *   Errors   TC_ECORRUPT */
+TC_MUST_USE tc_err restore_points_verify(struct tc_slice object);
 
 #endif

@@ -164,9 +164,8 @@ static void a_power_failure_at_any_step_leaves_one_of_the_two_points(void **stat
     assert_true(outcomes[1] > 1 && outcomes[2] > 1);
 }
 
-/* No bits are flipped, because staging relies on the store's own checksums. */
 static void copy_with_faults(const struct side *faulty) {
-    for (struct store_fault f = {.last_kind = STORE_FAULT_MISSING}; store_fault_next(&f);) {
+    for (struct store_fault f = {.last_kind = STORE_FAULT_FLIPPED}; store_fault_next(&f);) {
         open_both(NULL);
         store_fault_begin(&f, faulty->store);
         const tc_err err = COPY(.prunes = true);
@@ -285,10 +284,15 @@ static void damage_in_a_discarded_history_is_no_defect(void **state) {
 static void verification_repairs_the_copy(void **state) {
     (void)state;
     struct archive_copy c = {.verifies = true};
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    OK(COPY(0));
+    archive_manifest_key(1, 2, key);
+    OK(objstore_remove(target.store, key));
+    OK(objstore_put(target.store, key, TC_SLICE_LIT("other bytes")));
     OK(objstore_remove(target.store, segment_key(1, 1)));
     OK(objstore_put(target.store, segment_key(1, 1), TC_SLICE_LIT("other bytes")));
     OK(run(&c));
-    assert_int_equal(c.repaired, 1);
+    assert_int_equal(c.repaired, 2);
     assert_int_equal(restorable_round(), 2);
 }
 
