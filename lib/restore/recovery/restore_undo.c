@@ -61,14 +61,18 @@ static tc_err copy_key(void *user, const char *key, uint64_t size_bytes) {
     return TC_OK;
 }
 
+static const char *plan_prefix(const struct history *h, char prefix[KEY_BYTES]) {
+    (void)snprintf(prefix, KEY_BYTES, RESTORE_PLAN_PREFIX PINS_UNDO_NAME "%" PRIu64 "-", h->id);
+    return prefix;
+}
+
 /* Set h->plan_key. The restore point is kept last, so a history without it is incomplete. */
 static tc_err find_plan(struct history *h) {
     char prefix[KEY_BYTES];
     const tc_err err = read_kept(h, POINT_SLOT);
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
-    (void)snprintf(prefix, sizeof prefix, RESTORE_PLAN_PREFIX PINS_UNDO_NAME "%" PRIu64 "-", h->id);
-    return objstore_walk(h->node->archive, prefix, copy_key, h->plan_key);
+    return objstore_walk(h->node->archive, plan_prefix(h, prefix), copy_key, h->plan_key);
 }
 
 static bool report_failure(const struct offline_node *n, const char *action, tc_err err) {
@@ -171,6 +175,18 @@ static void report_damaged_bundle(const struct offline_node *n) {
                       key);
 }
 
+static tc_err remove_plan(void *store, const char *key, uint64_t size_bytes) {
+    (void)size_bytes;
+    return pins_remove_plan(store, key);
+}
+
+/* The plan of an incomplete history with this id could be taken for the new one. Its expiry would
+ * also delete the new history early. */
+static tc_err remove_leftovers(const struct history *h) {
+    char prefix[KEY_BYTES];
+    return objstore_walk(h->node->archive, plan_prefix(h, prefix), remove_plan, h->node->archive);
+}
+
 /* positions is NULL if the archive has no restore point. */
 static tc_err keep_history(struct history *h, const struct archive_positions *positions) {
     char key[RESTORE_POINTS_KEY_BYTES];
@@ -181,6 +197,7 @@ static tc_err keep_history(struct history *h, const struct archive_positions *po
     if (h->plan_key[0])
         return TC_OK;
     recovery_note(h->node->reporter, "Keeping the current history, for --undo %" PRIu64, h->id);
+    TC_TRY(remove_leftovers(h));
     TC_TRY(keep_groups(h));
     report_damaged_bundle(h->node);
     TC_TRY(store_plan(h));

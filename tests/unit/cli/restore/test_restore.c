@@ -331,6 +331,9 @@ static void test_a_failed_undo_loses_neither_history(void **state) {
         w.format_level = 2;
         archive(&w, 1, WRITES);
         const struct offline_node n = new_node(&w);
+        char leftover[64]; /* of an earlier history with the same id */
+        snprintf(leftover, sizeof leftover, "backups/undo-%d-ffffffff", WRITES * 1000);
+        OK(objstore_put(w.store, leftover, TC_SLICE_LIT("another plan")));
         assert_true(restore_undo_keep(&n, &id));
         archive(&w, 20, 3);
         store_fault_begin(&f, w.store);
