@@ -122,8 +122,12 @@ static tc_err build(const struct iam_account *base, struct delta *d,
             return TC_ECORRUPT;
         }
     }
-    for (size_t kind = 0; kind < IAM_KIND_COUNT; kind++)
+    size_t listed = 0;
+    for (size_t kind = 0; kind < IAM_KIND_COUNT; kind++) {
         a->lists[kind] = list_entities(a->indexes[kind], &arena);
+        listed += a->lists[kind].count;
+    }
+    TC_ASSERT(listed == a->indexes[BY_ID].count);
     for (size_t i = 0; i < a->indexes[BY_ID].count; i++)
         iam__entity_ref(a->indexes[BY_ID].slots[i].entity);
     a->refs = 1;
@@ -164,7 +168,8 @@ size_t iam_account_locked_keys(const struct iam_account *account) {
 }
 
 struct iam_account *iam_account_ref(struct iam_account *account) {
-    __atomic_add_fetch(&account->refs, 1, __ATOMIC_RELAXED);
+    const int refs = __atomic_add_fetch(&account->refs, 1, __ATOMIC_RELAXED);
+    TC_ASSERT(refs > 1);
     return account;
 }
 

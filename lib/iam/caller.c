@@ -1,5 +1,7 @@
 #include "iam/iam_private.h"
 
+#include "base/assert.h"
+
 enum {
     ARENA_FIRST_BYTES = 768, /* enough for a user with 20 policies */
 };
@@ -25,6 +27,7 @@ static const struct iam_entity *find(const struct iam_caller *c, enum iam_kind k
 static const struct policy_ref *managed_policy(const struct iam_caller *c, const char *id) {
     static const struct policy_ref deleted = {.name = "deleted"};
     const struct iam_entity *policy = find(c, IAM_POLICY, id);
+    TC_ASSERT(TC_IMPLIES(policy, policy->policies.count == 1));
     return policy ? policy->policies.items : &deleted;
 }
 
@@ -54,6 +57,7 @@ static void collect_policies(struct iam_caller *c) {
     refs = copy_policies(c, c->entity, refs);
     for (size_t i = 0; i < r->n_group_ids; i++)
         refs = copy_policies(c, find(c, IAM_GROUP, r->group_ids[i]), refs);
+    TC_ASSERT(count == 0 || refs == c->policies.identity.items + count);
     if (r->boundary_id[0])
         c->policies.boundary = (struct policy_list){managed_policy(c, r->boundary_id), 1};
 }

@@ -157,7 +157,8 @@ struct iam_entity *iam__entity_of_aws(const Tercet__Pb__IamEntity *record) {
 }
 
 struct iam_entity *iam__entity_ref(struct iam_entity *entity) {
-    __atomic_add_fetch(&entity->refs, 1, __ATOMIC_RELAXED);
+    const int refs = __atomic_add_fetch(&entity->refs, 1, __ATOMIC_RELAXED);
+    TC_ASSERT(refs > 1);
     return entity;
 }
 

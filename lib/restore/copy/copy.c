@@ -2,6 +2,7 @@
  * of these has at least what the previous one relies on. */
 #include "restore/copy/copy.h"
 
+#include "base/assert.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
 #include "restore/restore_points/restore_points.h"
@@ -104,6 +105,7 @@ static tc_err run_pass(struct copy_pass *p, bool accepts_defects) {
     TC_TRY(copy_and_stage(p));
     if (c->defects.len > 0 && (!accepts_defects || (p->lacks_point && p->previous_ms != 0)))
         return TC_OK;
+    TC_ASSERT(TC_IMPLIES(p->lacks_point, c->defects.len > 0));
     TC_TRY(copy__commit(p));
     p->has_committed = true;
     if (c->defects.len > 0)

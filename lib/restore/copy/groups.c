@@ -1,6 +1,8 @@
 /* Copies the objects that manifests and restore plans list, verified by the listed checksums.
  * It reads no bundles after those that were staged, because the target would not get them. */
 #include "engine/archive/snapshot.h"
+
+#include "base/assert.h"
 #include "engine/archive/trim.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
@@ -84,6 +86,7 @@ static tc_err check_history(struct ancestry *a, const struct archive_manifest *m
 static tc_err check_parent(struct ancestry *a, uint64_t group_id, uint64_t end) {
     struct archive_manifest m = {0};
     uint64_t chain = 0;
+    TC_ASSERT(a->seen.count <= ANCESTORS_MAX);
     if (a->seen.count == ANCESTORS_MAX)
         return TC_ENOTFOUND;
     if (group_id == 0 || tc_map_put(&a->seen, tc_map_u64_key(&group_id), a) != NULL)

@@ -2,6 +2,7 @@
  *
  * The manifest of an ended group may have expired in the source, or have been deleted by mistake.
  * The target keeps such a group until no recovery window can reach back to it. */
+#include "base/assert.h"
 #include "base/reader.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
@@ -78,6 +79,7 @@ static tc_err prune_manifest(void *user, const char *key, uint64_t size_bytes) {
 
 /* Plans and manifests go before the objects that they list. */
 tc_err copy__prune(struct copy_pass *p) {
+    TC_ASSERT(p->copy->prunes && p->has_committed && p->copy->defects.len == 0);
     struct objstore *target = p->copy->target;
     TC_TRY(objstore_walk(target, RESTORE_PLAN_PREFIX, prune_object, p));
     TC_TRY(objstore_walk(target, GROUPS_PREFIX, prune_manifest, p));

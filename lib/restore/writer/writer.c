@@ -126,6 +126,7 @@ static void on_response(void *user, const struct rpc_reply *reply) {
 
 static void schedule_retry(struct bulk_writer *w, struct slot *s, tc_err err) {
     uint64_t now_ns = daemon_now_ns();
+    TC_ASSERT(s->due_ns == 0);
     s->due_ns = now_ns + RETRY_NS;
     w->misrouted |=
         err != TC_ETHROTTLED && err != TC_EBUSY && err != TC_ECONFLICT && err != TC_EFULL;
@@ -148,6 +149,7 @@ static tc_err finish_put(struct bulk_writer *w, struct slot *s, tc_err result) {
     TC_TRY(w->config.done(w->config.user, &s->put, result, s->reply));
     bucket_debit(&w->pace, extra_units(&s->put, s->reply) * CAPACITY_UNIT_MU, daemon_now_ns());
     (void)tc_map_del(&w->by_key, proto_slice(s->put.request->key));
+    TC_ASSERT(w->by_key.count < w->config.window && s->due_ns == 0);
     w->bytes -= put_bytes(&s->put);
     w->failing_ns = 0;
     tercet__pb__item_request__free_unpacked(s->put.request, NULL);
@@ -220,6 +222,7 @@ tc_err bulk_writer_add(struct bulk_writer *w, const struct bulk_put *put) {
     struct slot *s = w->slots;
     while (s->put.request)
         s++;
+    TC_ASSERT(s < w->slots + w->config.window && s->due_ns == 0);
     *s = (struct slot){.writer = w, .put = *put};
     s->put.request = (Tercet__Pb__ItemRequest *)proto_dup(&request.base);
     (void)tc_map_put(&w->by_key, key, s);

@@ -1,4 +1,5 @@
 /* Finds the global tables, and works on each when it is due. */
+#include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "replicator/global/lease.h"
@@ -61,6 +62,7 @@ tc_err global_poll(struct global_task *t) {
 /* Errors include TC_EEND: the table is not global, and its records have been deleted. */
 static tc_err work_on(struct global_task *t, struct global_table *table, bool runs_round,
                       bool announce) {
+    TC_ASSERT(table->working);
     struct global_replica r;
     TC_TRY(global__replica_load(t, table->name, &r));
     /* The shares depend on the number of groups, and a round tells the other instances. */

@@ -1,5 +1,6 @@
 #include "replicator/global/shares.h"
 
+#include "base/assert.h"
 #include "base/minmax.h"
 #include "replicator/global/lease.h"
 #include "replicator/global/link/checkpoint.h"
@@ -94,6 +95,7 @@ static tc_err open_share(struct global_task *t, struct global_table *table,
     TC_TRY(global__read_checkpoint(t, share->global_id, share->member, &stored));
     if (t->service->stopping)
         return TC_OK;
+    TC_ASSERT(table->working && share->part < share->parts);
     append_bound(share->part, share->parts, &start);
     append_bound(share->part + 1, share->parts, &end);
     const struct global_link_plan plan = {

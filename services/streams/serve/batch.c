@@ -1,5 +1,6 @@
 #include "streams/serve/batch.h"
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "core/entry/change.h"
 #include "core/key/key.h"
@@ -105,6 +106,7 @@ tc_err stream__batch_add(struct stream_batch *b, const struct stream_shard *shar
         if (b->full)
             break;
         proto_checksum_set(&record->base);
+        TC_ASSERT(reply->n_records < b->limit);
         reply->records[reply->n_records++] = record;
         position->number++;
     }

@@ -22,6 +22,7 @@ void stream_cache_deinit(struct stream_cache *c) {
 /* ---- pages */
 
 static void drop_page(struct stream_cache *c, struct stream_page *page) {
+    TC_ASSERT(page->group->page_count > 0 && c->bytes >= sizeof *page + page->entries.cap);
     c->bytes -= sizeof *page + page->entries.cap;
     page->group->page_count--;
     tc_list_remove(&page->group_link);
@@ -85,6 +86,7 @@ void stream_cache_set_partition(struct stream_group *g, Tercet__Pb__Partition *p
 void stream_cache_forget_log(struct stream_cache *c, struct stream_group *g) {
     while (!tc_list_empty(&g->pages))
         drop_page(c, TC_CONTAINER(g->pages.next, struct stream_page, group_link));
+    TC_ASSERT(g->page_count == 0);
     free(g->segments);
     g->segments = NULL;
     g->segment_count = 0;

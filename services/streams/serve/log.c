@@ -1,5 +1,7 @@
 #include "streams/serve/log.h"
 
+#include "base/assert.h"
+
 enum {
     HEAD_FRESH_MS = 20, /* for this long, all readers share the response that nothing is new */
     SHARED_FETCH_MS = 1000,
@@ -54,6 +56,7 @@ static tc_err fetch(struct stream_task *t, struct stream_fetch *f, enum stream_h
     tc_err err = source == STREAM_HEAD_ARCHIVE  ? stream__fetch_from_archive(t, f)
                  : source == STREAM_HEAD_LEADER ? stream__fetch_from_replicas(t, f)
                                                 : fetch_from_any(t, f);
+    TC_ASSERT(g->users > 0);
     g->users--;
     if (err != TC_OK) {
         tc_buf_deinit(&f->page.entries);

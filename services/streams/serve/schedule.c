@@ -1,6 +1,7 @@
 /* Decides which stream to check next, and finds new streams. */
 #include "streams/serve/check.h"
 
+#include "base/assert.h"
 #include "engine/system/tombstone.h"
 #include "schema/capture.h"
 #include "streams/serve/journal.h"
@@ -75,6 +76,7 @@ tc_err stream_maintain(struct stream_task *t, uint64_t *ret_next_ms) {
     stream->checking = true;
     stream->due_ms = UINT64_MAX;
     tc_err err = reschedule(t, stream, stream__check(t, stream));
+    TC_ASSERT(stream->checking);
     stream->checking = false;
     stream__release(t->service, stream);
     return err;

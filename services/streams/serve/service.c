@@ -1,6 +1,8 @@
 /* The set of cached streams, and the helpers of service_private.h. */
 #include "streams/serve/service_private.h"
 
+#include "base/assert.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,6 +66,7 @@ struct stream *stream__acquire(struct stream_service *s, const char *table, uint
 }
 
 void stream__release(struct stream_service *s, struct stream *stream) {
+    TC_ASSERT(stream->users > 0);
     const bool cached = tc_map_get(&s->streams, tc_slice_str(stream->name.text)) == stream;
     if (--stream->users > 0 || (cached && stream->maintained))
         return;

@@ -1,6 +1,8 @@
 /* A link's lifetime, its progress, and its reaction to a peer that fails. */
 #include "replicator/global/link/link_private.h"
 
+#include "base/assert.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -159,6 +161,7 @@ static void free_if_unused(struct global_link *link) {
 }
 
 void link__call_ended(struct global_link *link) {
+    TC_ASSERT(link->calls > 0);
     link->calls--;
     if (link->closed)
         free_if_unused(link);
@@ -169,6 +172,7 @@ void link__call_ended(struct global_link *link) {
 void global_link_close(struct global_link *link) {
     if (link == NULL)
         return;
+    TC_ASSERT(!link->closed && link->links->count > 0);
     link->closed = true;
     link->links->count--;
     link__timer_stop(&link->probe_timer);

@@ -1,4 +1,5 @@
 /* What the links of one daemon share: memory and timers. */
+#include "base/assert.h"
 #include "base/backoff.h"
 #include "replicator/global/link/link_private.h"
 
@@ -47,6 +48,7 @@ uint64_t link__guaranteed_bytes(const struct global_links *links) {
 /* A link borrows only half of what the others have left, so that the next one can borrow too. */
 uint64_t link__share_bytes(const struct global_link *link) {
     const struct global_links *links = link->links;
+    TC_ASSERT(link->bytes <= links->send_bytes);
     const uint64_t pool = links->send_bytes_max / 2;
     const uint64_t left = pool - min_u64(links->send_bytes - link->bytes, pool);
     return min_u64(max_u64(link__guaranteed_bytes(links), left / 2), SHARE_BYTES_MAX);
