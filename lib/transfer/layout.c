@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/encode.h"
-#include "core/json/json.h"
+#include "core/json/json_fields.h"
 
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -10,7 +10,6 @@
 
 enum {
     MD5_BYTES = 16,
-    DEPTH_MAX = 8,
 };
 
 /* ---- names and checksums */
@@ -124,53 +123,17 @@ void transfer_summary_write(struct tc_buf *out, const struct transfer_summary *s
 
 /* ---- reading */
 
-struct field {
-    const char *name;
-    struct tc_slice *text; /* exactly one of text and number is set */
-    uint64_t *number;
-    bool *present; /* required if number is set */
-};
-
-static tc_err read_field(struct json_reader *r, const struct field *f) {
-    if (json_peek(r) == JSON_NULL)
-        return json_null(r);
-    if (f->text && json_peek(r) == JSON_OBJECT && strcmp(f->name, "filterSpecification") == 0)
-        return json_raw(r, f->text);
-    if (f->text)
-        return json_string(r, f->text);
-    int64_t v = 0;
-    tc_err err = json_integer(r, 0, INT64_MAX, &v);
-    *f->number = (uint64_t)v;
-    *f->present = true;
-    return err;
-}
-
-static tc_err read_fields(struct json_reader *r, const struct field *fields, size_t count) {
-    TC_TRY(json_object_begin(r));
-    for (;;) {
-        bool more;
-        struct tc_slice key;
-        TC_TRY(json_object_next(r, &more, &key));
-        if (!more)
-            return json_end(r);
-        size_t i = 0;
-        while (i < count && !tc_slice_eq(key, tc_slice_str(fields[i].name)))
-            i++;
-        TC_TRY(i < count ? read_field(r, &fields[i]) : json_skip(r));
-    }
-}
-
 tc_err transfer_data_file_read(struct tc_slice line, struct tc_arena *arena,
                                struct transfer_data_file *ret) {
     *ret = (struct transfer_data_file){0};
-    const struct field fields[] = {
-        {"itemCount", NULL, &ret->items, &ret->has_items},
-        {"md5Checksum", &ret->md5, NULL, NULL},
-        {"etag", &ret->etag, NULL, NULL},
-        {"dataFileS3Key", &ret->key, NULL, NULL},
+    const struct json_field fields[] = {
+        {"itemCount", .number = &ret->items, .present = &ret->has_items},
+        {"md5Checksum", .text = &ret->md5},
+        {"etag", .text = &ret->etag},
+        {"dataFileS3Key", .text = &ret->key},
+        {0},
     };
-    struct json_reader r = json_reader(line, arena, DEPTH_MAX);
-    tc_err err = read_fields(&r, fields, sizeof fields / sizeof *fields);
+    tc_err err = json_fields_read(line, arena, fields);
     return err == TC_OK && ret->key.len > 0 ? TC_OK : TC_EINVAL;
 }
 
@@ -193,22 +156,22 @@ tc_err transfer_summary_read(struct tc_slice text, struct tc_arena *arena,
                              struct transfer_summary *ret) {
     struct tc_slice type = TC_SLICE_EMPTY, at = type, from = type, to = type;
     *ret = (struct transfer_summary){0};
-    const struct field fields[] = {
-        {"manifestFilesS3Key", &ret->files_key, NULL, NULL},
-        {"outputFormat", &ret->format, NULL, NULL},
-        {"itemCount", NULL, &ret->items, &ret->has_items},
-        {"tableArn", &ret->table_arn, NULL, NULL},
-        {"s3Bucket", &ret->bucket, NULL, NULL},
-        {"s3Prefix", &ret->prefix, NULL, NULL},
-        {"exportType", &type, NULL, NULL},
-        {"tableId", &ret->table_id, NULL, NULL},
-        {"exportTime", &at, NULL, NULL},
-        {"exportFromTime", &from, NULL, NULL},
-        {"exportToTime", &to, NULL, NULL},
-        {"filterSpecification", &ret->filter, NULL, NULL},
+    const struct json_field fields[] = {
+        {"manifestFilesS3Key", .text = &ret->files_key},
+        {"outputFormat", .text = &ret->format},
+        {"itemCount", .number = &ret->items, .present = &ret->has_items},
+        {"tableArn", .text = &ret->table_arn},
+        {"s3Bucket", .text = &ret->bucket},
+        {"s3Prefix", .text = &ret->prefix},
+        {"exportType", .text = &type},
+        {"tableId", .text = &ret->table_id},
+        {"exportTime", .text = &at},
+        {"exportFromTime", .text = &from},
+        {"exportToTime", .text = &to},
+        {"filterSpecification", .text = &ret->filter, .raw = &ret->filter},
+        {0},
     };
-    struct json_reader r = json_reader(text, arena, JSON_DEPTH_MAX);
-    tc_err err = read_fields(&r, fields, sizeof fields / sizeof *fields);
+    tc_err err = json_fields_read(text, arena, fields);
     ret->at_ms = parse_time_ms(at);
     ret->from_ms = parse_time_ms(from);
     ret->to_ms = parse_time_ms(to);

@@ -197,10 +197,9 @@ static tc_err read_names(struct transfer_json *j, struct json_reader *r, struct 
         err = json_string(r, &name);
         if (err != TC_OK)
             break;
-        tc_buf_append_str(&typed, typed.len > 1 ? "," : "");
-        json_put_string(&typed, placeholder);
-        tc_buf_append_str(&typed, ":{\"S\":");
-        json_put_string(&typed, name);
+        json_add_name(&typed, placeholder);
+        json_begin(&typed);
+        json_add_string(&typed, "S", name);
         json_close(&typed, "}");
     }
     json_close(&typed, "}");

@@ -3,6 +3,7 @@
 #include "base/prng.h"
 #include "base/utf8.h"
 #include "core/json/json.h"
+#include "core/json/json_fields.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -310,17 +311,40 @@ static void base64_round_trips(void **state) {
     }
 }
 
+static void fields_are_read(void **state) {
+    (void)state;
+    struct tc_arena arena = {0};
+    struct tc_slice text = TC_SLICE_EMPTY, raw = text, either = text;
+    uint64_t n = 7;
+    bool present = false;
+    const struct json_field fields[] = {
+        {"t", .text = &text},
+        {"n", .number = &n, .present = &present},
+        {"r", .raw = &raw},
+        {"e", .text = &either, .raw = &either},
+        {0},
+    };
+    const char *json = "{\"x\":[1],\"t\":\"a\\n\",\"n\":null,\"r\": null,\"e\":{ }}\n";
+    assert_int_equal(json_fields_read(tc_slice_str(json), &arena, fields), TC_OK);
+    assert_true(n == 7 && !present);
+    assert_true(tc_slice_eq(text, TC_SLICE_LIT("a\n")));
+    assert_true(tc_slice_eq(raw, TC_SLICE_LIT("null")));
+    assert_true(tc_slice_eq(either, TC_SLICE_LIT("{ }")));
+    assert_int_equal(json_fields_read(TC_SLICE_LIT("{\"n\":1,\"n\":2}"), &arena, fields), TC_OK);
+    assert_true(n == 2 && present);
+    const char *const bad[] = {"", "[]", "{", "{}x", "{\"n\":-1}", "{\"t\":1}", "{\"e\":[]}"};
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+        assert_int_not_equal(json_fields_read(tc_slice_str(bad[i]), &arena, fields), TC_OK);
+    tc_arena_deinit(&arena);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(accepts_json),
-        cmocka_unit_test(rejects_invalid_json),
-        cmocka_unit_test(pulls_values),
-        cmocka_unit_test(integers_have_bounds),
-        cmocka_unit_test(a_full_arena_is_reported),
-        cmocka_unit_test(strings_round_trip),
-        cmocka_unit_test(numbers_and_names_are_written),
-        cmocka_unit_test(commas_are_added),
-        cmocka_unit_test(base64_round_trips),
+        cmocka_unit_test(accepts_json),         cmocka_unit_test(rejects_invalid_json),
+        cmocka_unit_test(pulls_values),         cmocka_unit_test(fields_are_read),
+        cmocka_unit_test(integers_have_bounds), cmocka_unit_test(a_full_arena_is_reported),
+        cmocka_unit_test(strings_round_trip),   cmocka_unit_test(numbers_and_names_are_written),
+        cmocka_unit_test(commas_are_added),     cmocka_unit_test(base64_round_trips),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
