@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/name_text.h"
 #include "cli/common/printable.h"
-#include "core/json/json.h"
+#include "core/json/json_fields.h"
 
 #include <stdio.h>
 
@@ -93,27 +93,14 @@ static tc_err add_items(struct export_run *run, struct json_reader *r) {
 
 static tc_err add_page(struct export_segment *s) {
     struct export_run *run = s->run;
-    struct tc_slice key, items = TC_SLICE_EMPTY, next = TC_SLICE_EMPTY;
+    struct tc_slice items = TC_SLICE_EMPTY, next = TC_SLICE_EMPTY;
     tc_arena_reset(&run->arena);
-    struct json_reader r =
-        json_reader(tc_buf_slice(&s->call.response), &run->arena, JSON_DEPTH_MAX);
-    TC_TRY(json_object_begin(&r));
-    for (;;) {
-        bool more;
-        TC_TRY(json_object_next(&r, &more, &key));
-        if (!more)
-            break;
-        if (tc_slice_eq(key, TC_SLICE_LIT("Items")))
-            TC_TRY(json_raw(&r, &items));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("LastEvaluatedKey")))
-            TC_TRY(json_raw(&r, &next));
-        else
-            TC_TRY(json_skip(&r));
-    }
-    TC_TRY(json_end(&r));
+    const struct json_field fields[] = {
+        {"Items", .raw = &items}, {"LastEvaluatedKey", .raw = &next}, {0}};
+    TC_TRY(json_fields_read(tc_buf_slice(&s->call.response), &run->arena, fields));
     if (items.len == 0)
         return TC_EINVAL;
-    r = json_reader(items, &run->arena, JSON_DEPTH_MAX);
+    struct json_reader r = json_reader(items, &run->arena, JSON_DEPTH_MAX);
     TC_TRY(add_items(run, &r));
     tc_buf_clear(&s->next);
     tc_buf_append_slice(&s->next, next);

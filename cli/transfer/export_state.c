@@ -1,7 +1,8 @@
 #include "export.h"
 
 #include "base/assert.h"
-#include "core/json/json.h"
+#include "core/json/json_fields.h"
+#include "core/json/json_view.h"
 
 #include <stdlib.h>
 
@@ -9,7 +10,6 @@ enum {
     VERSION = 1,
     SEGMENTS_MAX = 100000,
     STATE_BYTES_MAX = 256 * 1024 * 1024,
-    DEPTH_MAX = 4,
 };
 
 static const char DONE[] = "done";
@@ -59,88 +59,52 @@ static void add_segment(struct export_run *run, struct tc_slice text) {
     run->segments[run->segment_count++] = s;
 }
 
-static tc_err read_segments(struct export_run *run, struct json_reader *r) {
-    TC_TRY(json_array_begin(r));
-    for (;;) {
-        bool more;
-        struct tc_slice text;
-        TC_TRY(json_array_next(r, &more));
-        if (!more)
-            return run->segment_count > 0 ? TC_OK : TC_EINVAL;
-        TC_TRY(json_string(r, &text));
-        if (run->segment_count == SEGMENTS_MAX)
-            return TC_ELIMIT;
-        add_segment(run, text);
+static tc_err read_segments(struct export_run *run, struct tc_slice list) {
+    for (struct json_cursor c = json_view_open(list, &run->arena); json_view_next(&c);) {
+        if (c.is_object || json_view_type(c.value) != JSON_STRING ||
+            run->segment_count == SEGMENTS_MAX)
+            return TC_EINVAL;
+        add_segment(run, json_view_text(c.value, &run->arena));
     }
+    return run->segment_count > 0 ? TC_OK : TC_EINVAL;
 }
 
-struct numbers {
-    int64_t version, format, codec, started_ms, billed_bytes;
-};
-
-static tc_err read_member(struct export_run *run, struct json_reader *r, struct tc_slice key,
-                          struct numbers *n, struct tc_buf *files) {
-    const struct {
-        const char *name;
-        int64_t *to, max;
-    } NUMBERS[] = {
-        {"version", &n->version, VERSION},
-        {"format", &n->format, EXPORT_FORMAT_COUNT - 1},
-        {"compression", &n->codec, TRANSFER_ZSTD},
-        {"startedMs", &n->started_ms, INT64_MAX},
-        {"billedBytes", &n->billed_bytes, INT64_MAX},
+static tc_err parse_state(struct export_run *run, struct tc_slice text, struct tc_buf *ret_files,
+                          uint64_t *ret_billed_bytes) {
+    uint64_t version = 0, format = 0, codec = 0;
+    struct tc_slice id = TC_SLICE_EMPTY, files = id, segments = id, table_id = run->table.id;
+    const struct json_field fields[] = {
+        {"version", .number = &version},
+        {"tableId", .text = &table_id},
+        {"export", .raw = &id},
+        {"format", .number = &format},
+        {"compression", .number = &codec},
+        {"startedMs", .number = &run->started_ms},
+        {"billedBytes", .number = ret_billed_bytes},
+        {"files", .text = &files},
+        {"segments", .raw = &segments},
+        {0},
     };
-    struct tc_slice text;
-    for (size_t i = 0; i < sizeof NUMBERS / sizeof *NUMBERS; i++)
-        if (tc_slice_eq(key, tc_slice_str(NUMBERS[i].name)))
-            return json_integer(r, 0, NUMBERS[i].max, NUMBERS[i].to);
-    if (tc_slice_eq(key, TC_SLICE_LIT("segments")))
-        return read_segments(run, r);
-    TC_TRY(json_string(r, &text));
-    if (tc_slice_eq(key, TC_SLICE_LIT("files")))
-        tc_buf_append_slice(files, text);
-    if (tc_slice_eq(key, TC_SLICE_LIT("tableId")) && !tc_slice_eq(text, run->table.id))
+    run->started_ms = *ret_billed_bytes = 0;
+    if (json_fields_read(text, &run->arena, fields) != TC_OK || version != VERSION ||
+        format >= EXPORT_FORMAT_COUNT || codec > TRANSFER_ZSTD ||
+        !tc_slice_eq(table_id, run->table.id))
         return TC_EINVAL;
-    if (!tc_slice_eq(key, TC_SLICE_LIT("export")))
-        return TC_OK;
-    if (text.len != TRANSFER_ID_BYTES - 1 || memchr(text.data, '/', text.len) ||
-        memchr(text.data, 0, text.len))
+    if (!json_view_copy(id, run->id, sizeof run->id) || strlen(run->id) != TRANSFER_ID_BYTES - 1 ||
+        strchr(run->id, '/'))
         return TC_EINVAL;
-    memcpy(run->id, text.data, text.len);
-    run->id[text.len] = 0;
-    return TC_OK;
-}
-
-static tc_err parse_state(struct export_run *run, struct tc_slice text, struct numbers *n,
-                          struct tc_buf *files) {
-    struct json_reader r = json_reader(text, &run->arena, DEPTH_MAX);
-    TC_TRY(json_object_begin(&r));
-    for (;;) {
-        bool more;
-        struct tc_slice key;
-        TC_TRY(json_object_next(&r, &more, &key));
-        if (!more)
-            return json_end(&r);
-        TC_TRY(read_member(run, &r, key, n, files));
-    }
+    run->format = (size_t)format;
+    run->codec = (enum transfer_codec)codec;
+    tc_buf_append_slice(ret_files, files);
+    return read_segments(run, segments);
 }
 
 tc_err export_state_load(struct export_run *run, struct tc_buf *ret_files,
                          uint64_t *ret_billed_bytes) {
     struct tc_buf text = {0};
-    struct numbers n = {0};
     tc_err err = transfer_place_read_all(run->place, run->state_name, STATE_BYTES_MAX, &text);
     if (err == TC_OK)
-        err = parse_state(run, tc_buf_slice(&text), &n, ret_files) == TC_OK &&
-                      n.version == VERSION && run->segment_count > 0 && run->id[0]
-                  ? TC_OK
-                  : TC_EINVAL;
-    if (err == TC_OK) {
-        run->format = (size_t)n.format;
-        run->codec = (enum transfer_codec)n.codec;
-        run->started_ms = (uint64_t)n.started_ms;
-        *ret_billed_bytes = (uint64_t)n.billed_bytes;
-    }
+        err = parse_state(run, tc_buf_slice(&text), ret_files, ret_billed_bytes);
     tc_arena_reset(&run->arena);
     tc_buf_deinit(&text);
     return err;

@@ -5,7 +5,7 @@
 #include "base/backoff.h"
 #include "base/map.h"
 #include "core/item/api_limits.h"
-#include "core/json/json.h"
+#include "core/json/json_fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,16 +65,10 @@ static void begin_body(const struct import_load *l, struct tc_buf *b) {
 
 static void send_batch(struct batch *b) {
     struct tc_buf *body = &b->call.body;
-    bool any = false;
     begin_body(b->load, body);
-    for (size_t i = 0; i < b->count; i++) {
-        if (b->items[i].replaced)
-            continue;
-        if (any)
-            tc_buf_append_u8(body, ',');
-        tc_buf_append(body, b->text.data + b->items[i].at, b->items[i].len);
-        any = true;
-    }
+    for (size_t i = 0; i < b->count; i++)
+        if (!b->items[i].replaced)
+            json_add_raw(body, NULL, tc_slice(b->text.data + b->items[i].at, b->items[i].len));
     tc_buf_append_str(body, "]}}");
     b->busy = true;
     b->one_by_one = false;
@@ -113,18 +107,10 @@ static void send_next_one(struct batch *b) {
 /* Extract UnprocessedItems from the response. *ret is empty if there are none. */
 static tc_err read_unprocessed(const struct client_call *call, struct tc_slice *ret) {
     struct tc_arena arena = {0};
-    struct json_reader r = json_reader(tc_buf_slice(&call->response), &arena, JSON_DEPTH_MAX);
+    const struct json_field fields[] = {{"UnprocessedItems", .raw = ret}, {0}};
     *ret = TC_SLICE_EMPTY;
-    tc_err err = json_object_begin(&r);
-    for (bool more = err == TC_OK; more;) {
-        struct tc_slice key;
-        err = json_object_next(&r, &more, &key);
-        if (err == TC_OK && more)
-            err = tc_slice_eq(key, TC_SLICE_LIT("UnprocessedItems")) ? json_raw(&r, ret)
-                                                                     : json_skip(&r);
-        more = more && err == TC_OK;
-    }
-    tc_arena_deinit(&arena); /* json_raw borrows only from the response */
+    tc_err err = json_fields_read(tc_buf_slice(&call->response), &arena, fields);
+    tc_arena_deinit(&arena); /* a raw value borrows only from the response */
     if (ret->len == 2)
         *ret = TC_SLICE_EMPTY; /* {} */
     return err;
@@ -233,13 +219,10 @@ bool import_load_add(struct import_load *l, const struct transfer_row *row, stru
                        .key_len = key.len,
                        .where = at,
                        .line = row->line};
-    if (r->item.len > 0) {
-        tc_buf_append_str(&b->text, "{\"PutRequest\":{\"Item\":");
-        json_item_write(&b->text, r->item);
-    } else {
-        tc_buf_append_str(&b->text, "{\"DeleteRequest\":{\"Key\":");
-        json_item_write(&b->text, r->keys);
-    }
+    const bool is_put = r->item.len > 0;
+    json_begin(&b->text);
+    json_add_object(&b->text, is_put ? "PutRequest" : "DeleteRequest");
+    json_add_item(&b->text, is_put ? "Item" : "Key", is_put ? r->item : r->keys);
     tc_buf_append_str(&b->text, "}}");
     i->len = b->text.len - i->at;
     tc_buf_append_slice(&b->keys, key);

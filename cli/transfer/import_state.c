@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/sort.h"
 #include "cli/common/printable.h"
+#include "core/json/json_fields.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +17,6 @@
 enum {
     VERSION = 2,
     STATE_BYTES_MAX = 64 * 1024,
-    DEPTH_MAX = 4,
     FILE_MODE = 0666,
     PRINTED_MAX = 5, /* bad rows that are also printed */
 };
@@ -69,50 +69,35 @@ tc_err import_state_open(struct import_state *s, const char *bad_path,
 
 static tc_err parse_state(struct import_state *s, struct tc_slice text) {
     struct tc_arena arena = {0};
-    int64_t version = 0, sum_high = 0, sum_low = 0, file = 0, row = 0, rows = 0, bad = 0, bytes = 0;
-    int64_t versions_sum = 0;
-    const struct {
-        const char *name;
-        int64_t *to;
-    } NUMBERS[] = {
-        {"version", &version},
-        {"filesHigh", &sum_high},
-        {"filesLow", &sum_low},
-        {"file", &file},
-        {"row", &row},
-        {"rows", &rows},
-        {"badRows", &bad},
-        {"badBytes", &bytes},
-        {"fileVersions", &versions_sum},
+    uint64_t version = 0, sum_high = 0, sum_low = 0, versions_sum = 0;
+    uint64_t file = 0, row = 0, rows = 0, bad = 0, bytes = 0;
+    const struct json_field fields[] = {
+        {"version", .number = &version},
+        {"filesHigh", .number = &sum_high},
+        {"filesLow", .number = &sum_low},
+        {"file", .number = &file},
+        {"row", .number = &row},
+        {"rows", .number = &rows},
+        {"badRows", .number = &bad},
+        {"badBytes", .number = &bytes},
+        {"fileVersions", .number = &versions_sum},
+        {0},
     };
-    const size_t count = sizeof NUMBERS / sizeof *NUMBERS;
-    struct json_reader r = json_reader(text, &arena, DEPTH_MAX);
-    tc_err err = json_object_begin(&r);
-    for (bool more = err == TC_OK; more;) {
-        struct tc_slice key;
-        err = json_object_next(&r, &more, &key);
-        size_t i = 0;
-        while (err == TC_OK && more && i < count &&
-               !tc_slice_eq(key, tc_slice_str(NUMBERS[i].name)))
-            i++;
-        if (err == TC_OK && more)
-            err = i < count ? json_integer(&r, 0, INT64_MAX, NUMBERS[i].to) : json_skip(&r);
-        more = more && err == TC_OK;
-    }
+    tc_err err = json_fields_read(text, &arena, fields);
     tc_arena_deinit(&arena);
     if (err != TC_OK || version < 1 || version > VERSION ||
-        ((uint64_t)sum_high << 32 | (uint64_t)sum_low) != s->files_sum)
+        (sum_high << 32 | sum_low) != s->files_sum)
         return TC_EINVAL;
-    if (versions_sum != 0 && (uint64_t)versions_sum != s->versions_sum)
+    if (versions_sum != 0 && versions_sum != s->versions_sum)
         return TC_ESTALE;
     if (version == 1) { /* it counted lines that are now skipped, so start the file again */
         rows = rows > row ? rows - row : 0;
         row = 0;
     }
-    s->mark = (struct import_at){(size_t)file, (uint64_t)row};
-    s->rows = (uint64_t)rows;
-    s->bad = (uint64_t)bad;
-    s->bad_bytes = (uint64_t)bytes;
+    s->mark = (struct import_at){(size_t)file, row};
+    s->rows = rows;
+    s->bad = bad;
+    s->bad_bytes = bytes;
     return TC_OK;
 }
 

@@ -3,12 +3,12 @@
 #include "cli/common/printable.h"
 #include "cluster/admin/clock.h"
 #include "core/item/api_limits.h"
-#include "core/json/json.h"
+#include "core/json/json_fields.h"
+#include "core/json/json_view.h"
 
 #include <stdio.h>
 
 enum {
-    DEPTH_MAX = 32,
     WAIT_MS = 100,
     KEYS_MAX = 2,
     FIRST_PATIENCE_MS = 3000, /* short, so that a wrong endpoint is noticed quickly */
@@ -29,29 +29,19 @@ void table_info_deinit(struct table_info *d) {
 /* ---- reading */
 
 /* [{"AttributeName":..., second:...}, ...] */
-static tc_err read_pairs(struct json_reader *r, const char *second,
+static tc_err read_pairs(struct tc_slice list, const char *second,
                          void (*store)(struct table_info *, struct tc_slice, struct tc_slice),
                          struct table_info *d) {
-    TC_TRY(json_array_begin(r));
-    for (;;) {
-        bool more;
-        struct tc_slice key, text, name = TC_SLICE_EMPTY, value = TC_SLICE_EMPTY;
-        TC_TRY(json_array_next(r, &more));
-        if (!more)
-            return TC_OK;
-        TC_TRY(json_object_begin(r));
-        for (;;) {
-            TC_TRY(json_object_next(r, &more, &key));
-            if (!more)
-                break;
-            TC_TRY(json_string(r, &text));
-            if (tc_slice_eq(key, TC_SLICE_LIT("AttributeName")))
-                name = text;
-            else if (tc_slice_eq(key, tc_slice_str(second)))
-                value = text;
-        }
+    if (list.len > 0 && json_view_type(list) != JSON_ARRAY)
+        return TC_ETYPE;
+    for (struct json_cursor c = json_view_open(list, &d->arena); json_view_next(&c);) {
+        struct tc_slice name = TC_SLICE_EMPTY, value = TC_SLICE_EMPTY;
+        const struct json_field fields[] = {
+            {"AttributeName", .text = &name}, {second, .text = &value}, {0}};
+        TC_TRY(json_fields_read(c.value, &d->arena, fields));
         store(d, name, value);
     }
+    return TC_OK;
 }
 
 static struct transfer_attribute *find_or_add_attribute(struct table_info *d,
@@ -76,49 +66,21 @@ static void set_key_role(struct table_info *d, struct tc_slice name, struct tc_s
         tc_slice_eq(role, TC_SLICE_LIT("HASH")) ? TRANSFER_KEY_HASH : TRANSFER_KEY_RANGE;
 }
 
-static tc_err read_count(struct json_reader *r, uint64_t *ret) {
-    int64_t n = 0;
-    TC_TRY(json_integer(r, 0, INT64_MAX, &n));
-    *ret = (uint64_t)n;
-    return TC_OK;
-}
-
-static tc_err read_table(struct json_reader *r, struct table_info *d) {
-    TC_TRY(json_object_begin(r));
-    for (;;) {
-        bool more;
-        struct tc_slice key;
-        TC_TRY(json_object_next(r, &more, &key));
-        if (!more)
-            return TC_OK;
-        if (tc_slice_eq(key, TC_SLICE_LIT("AttributeDefinitions")))
-            TC_TRY(read_pairs(r, "AttributeType", set_type, d));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("KeySchema")))
-            TC_TRY(read_pairs(r, "KeyType", set_key_role, d));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("TableArn")))
-            TC_TRY(json_string(r, &d->arn));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("TableId")))
-            TC_TRY(json_string(r, &d->id));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("TableStatus")))
-            TC_TRY(json_string(r, &d->status));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("ItemCount")))
-            TC_TRY(read_count(r, &d->items));
-        else if (tc_slice_eq(key, TC_SLICE_LIT("TableSizeBytes")))
-            TC_TRY(read_count(r, &d->bytes));
-        else
-            TC_TRY(json_skip(r));
-    }
-}
-
 static tc_err read_response(struct table_info *d) {
-    struct json_reader r = json_reader(tc_buf_slice(&d->response), &d->arena, DEPTH_MAX);
-    bool more;
-    struct tc_slice key;
-    TC_TRY(json_object_begin(&r));
-    TC_TRY(json_object_next(&r, &more, &key));
-    if (!more)
-        return TC_EINVAL;
-    return read_table(&r, d);
+    struct tc_slice definitions = TC_SLICE_EMPTY, keys = TC_SLICE_EMPTY;
+    const struct json_field fields[] = {
+        {"AttributeDefinitions", .raw = &definitions},
+        {"KeySchema", .raw = &keys},
+        {"TableArn", .text = &d->arn},
+        {"TableId", .text = &d->id},
+        {"TableStatus", .text = &d->status},
+        {"ItemCount", .number = &d->items},
+        {"TableSizeBytes", .number = &d->bytes},
+        {0},
+    };
+    TC_TRY(json_fields_read(json_view_get(tc_buf_slice(&d->response), "Table"), &d->arena, fields));
+    TC_TRY(read_pairs(definitions, "AttributeType", set_type, d));
+    return read_pairs(keys, "KeyType", set_key_role, d);
 }
 
 static void keys_first(struct table_info *d) {
