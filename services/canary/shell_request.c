@@ -1,17 +1,14 @@
 #include "shell_request.h"
 
 #include "base/assert.h"
-#include "core/json/json.h"
+#include "core/json/json_fields.h"
+#include "core/json/json_view.h"
 #include "http/sigv4/sigv4.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-
-enum {
-    JSON_DEPTH = 16,
-};
 
 void request_open(struct probe *p) {
     const struct canary_options *o = p->config.options;
@@ -101,32 +98,14 @@ struct request_result request_send(struct probe *p, const char *operation) {
     return follow_clock(p, &r) ? send_once(p, operation) : r;
 }
 
-/* Position the reader at a member of the next object. Returns TC_ENOTFOUND if there is no such
- * member. */
-static tc_err find_member(struct json_reader *j, const char *name) {
-    bool more = false;
-    struct tc_slice key;
-    TC_TRY(json_object_begin(j));
-    for (;;) {
-        TC_TRY(json_object_next(j, &more, &key));
-        if (!more)
-            return TC_ENOTFOUND;
-        if (tc_slice_eq(key, tc_slice_str(name)))
-            return TC_OK;
-        TC_TRY(json_skip(j));
-    }
-}
-
 tc_err request_counter(struct probe *p, uint64_t *ret_value) {
-    struct json_reader j = json_reader(tc_buf_slice(&p->answer), &p->arena, JSON_DEPTH);
-    tc_err err = find_member(&j, "Item");
-    if (err == TC_ENOTFOUND) {
-        *ret_value = 0;
-        return TC_OK;
-    }
-    struct tc_slice digits = TC_SLICE_EMPTY;
-    if (err != TC_OK || find_member(&j, "n") != TC_OK || find_member(&j, "N") != TC_OK ||
-        json_string(&j, &digits) != TC_OK || digits.len == 0 || digits.len > 18)
+    struct tc_slice item = TC_SLICE_EMPTY;
+    const struct json_field fields[] = {{"Item", .raw = &item}, {0}};
+    if (json_fields_read(tc_buf_slice(&p->answer), &p->arena, fields) != TC_OK)
+        return TC_EINVAL;
+    const struct tc_slice digits =
+        json_view_text(json_view_get(json_view_get(item, "n"), "N"), &p->arena);
+    if (item.len > 0 && (digits.len == 0 || digits.len > 18)) /* a missing item counts as 0 */
         return TC_EINVAL;
     uint64_t v = 0;
     for (size_t i = 0; i < digits.len; i++) {

@@ -1,15 +1,11 @@
 #include "daemon/key_providers/service.h"
 
 #include "base/assert.h"
-#include "core/json/json.h"
+#include "core/json/json_view.h"
 #include "objstore/http_call.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-
-enum {
-    RESPONSE_DEPTH_MAX = 16,
-};
 
 struct service_key {
     struct crypto_root_key base;
@@ -66,35 +62,12 @@ tc_err rootkey__call_post(struct rootkey__call *c, const char *path) {
     return TC_EUNAVAILABLE;
 }
 
-static tc_err enter_member(struct json_reader *r, struct tc_slice name) {
-    TC_TRY(json_object_begin(r));
-    for (;;) {
-        struct tc_slice key;
-        bool more = false;
-        TC_TRY(json_object_next(r, &more, &key));
-        if (!more)
-            return TC_ENOTFOUND;
-        if (tc_slice_eq(key, name))
-            return TC_OK;
-        TC_TRY(json_skip(r));
-    }
-}
-
-static tc_err find_string(struct json_reader *r, struct tc_slice path, struct tc_slice *ret_text) {
-    bool more = true;
-    while (path.len > 0)
-        TC_TRY(enter_member(r, tc_slice_cut(&path, '.')));
-    if (json_peek(r) == JSON_ARRAY) {
-        TC_TRY(json_array_begin(r));
-        TC_TRY(json_array_next(r, &more));
-    }
-    return more ? json_string(r, ret_text) : TC_ENOTFOUND;
-}
-
 struct tc_slice rootkey__call_string(struct rootkey__call *c, const char *path) {
-    struct json_reader r = json_reader(tc_buf_slice(&c->response), &c->arena, RESPONSE_DEPTH_MAX);
-    struct tc_slice text;
-    return find_string(&r, tc_slice_str(path), &text) == TC_OK ? text : TC_SLICE_EMPTY;
+    struct tc_slice value = tc_buf_slice(&c->response);
+    for (struct tc_slice rest = tc_slice_str(path); rest.len > 0;)
+        value = json_view_member(value, tc_slice_cut(&rest, '.'));
+    struct json_cursor list = json_view_open(value, &c->arena);
+    return json_view_text(!list.is_object && json_view_next(&list) ? list.value : value, &c->arena);
 }
 
 static tc_err fail_as_malformed(struct rootkey__call *c, const char *path) {

@@ -1,7 +1,7 @@
 #include "http/apiclient/connection.h"
 
 #include "base/assert.h"
-#include "core/json/json.h"
+#include "core/json/json_view.h"
 #include "http/sigv4/sigv4.h"
 
 #include <stdio.h>
@@ -9,10 +9,6 @@
 
 #define JSON_TYPE "application/x-amz-json-1.0"
 #define FORM_TYPE "application/x-www-form-urlencoded"
-
-enum {
-    FAULT_DEPTH = 16,
-};
 
 void client_connection_close(struct client_connection *c) {
     http_exchange_close(&c->http);
@@ -97,17 +93,10 @@ tc_err client_connection_prepare_request(struct client_connection *c, struct sig
 struct client_fault client_fault_parse(struct tc_slice response) {
     struct client_fault f = {"", ""};
     struct tc_arena arena = {0};
-    struct json_reader r = json_reader(response, &arena, FAULT_DEPTH);
-    bool more = json_object_begin(&r) == TC_OK;
-    struct tc_slice key, text;
-    while (more && json_object_next(&r, &more, &key) == TC_OK && more) {
-        if (json_peek(&r) != JSON_STRING) {
-            if (json_skip(&r) != TC_OK)
-                break;
+    for (struct json_cursor c = json_view_open(response, &arena); json_view_next(&c);) {
+        if (json_view_type(c.value) != JSON_STRING)
             continue;
-        }
-        if (json_string(&r, &text) != TC_OK)
-            break;
+        const struct tc_slice key = c.name, text = json_view_text(c.value, &arena);
         if (tc_slice_eq(key, TC_SLICE_LIT("__type"))) {
             const uint8_t *hash = memchr(text.data, '#', text.len);
             struct tc_slice name =
