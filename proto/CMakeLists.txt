@@ -16,7 +16,7 @@ endforeach()
 set_source_files_properties(${generated} PROPERTIES
     COMPILE_DEFINITIONS protobuf_c_message_unpack=proto_unpack)
 set(own ${PROJECT_SOURCE_DIR}/lib/proto/arena.c ${PROJECT_SOURCE_DIR}/lib/proto/bytes.c
-    ${PROJECT_SOURCE_DIR}/lib/proto/checksum.c)
+    ${PROJECT_SOURCE_DIR}/lib/proto/call.c ${PROJECT_SOURCE_DIR}/lib/proto/checksum.c)
 set_source_files_properties(${own} PROPERTIES COMPILE_OPTIONS "${TC_WARNINGS}")
 add_library(proto STATIC ${generated} ${own})
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR}

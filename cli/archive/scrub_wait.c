@@ -1,6 +1,6 @@
 #include "scrub_wait.h"
 
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -59,18 +59,15 @@ static bool is_still_running(struct running *r) {
 
 /* Return false if the scrubber is too old to report its progress. */
 static bool print_progress(const struct cluster *c, struct scrub_reporter *t, uint64_t now_ms) {
-    struct tc_buf packed = {0}, line = {0};
-    tc_err err = rpc_unary_wait(c->rpc, c->scrubber, "/tercet.Scrubber/Progress", TC_SLICE_EMPTY,
-                                ASK_DEADLINE_MS, &packed);
-    Tercet__Pb__ScrubProgressReply *p =
-        err == TC_OK ? tercet__pb__scrub_progress_reply__unpack(NULL, packed.len, packed.data)
-                     : NULL;
+    struct tc_buf line = {0};
+    Tercet__Pb__ScrubProgressReply *p;
+    tc_err err =
+        proto_call_scrub_progress(rpc_target(c->rpc, c->scrubber, ASK_DEADLINE_MS), NULL, &p);
     if (p) {
         scrub_report(t, p, now_ms, &line);
         fprintf(stderr, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&line)));
         tercet__pb__scrub_progress_reply__free_unpacked(p, NULL);
     }
-    tc_buf_deinit(&packed);
     tc_buf_deinit(&line);
     return err != TC_EUNSUPPORTED;
 }

@@ -6,8 +6,7 @@
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
-#include "proto/bytes.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -140,14 +139,9 @@ static tc_err request_transfer(const struct view *v, const struct group *g, uint
     Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
     request.group_id = g->group_id;
     request.replica_id = replica_id;
-    struct tc_buf payload = {0}, response = {0};
-    proto_append(&payload, &request.base);
-    tc_err err = rpc_unary_wait(v->cluster->rpc, v->cluster->storage[g->leader_node],
-                                "/tercet.Storage/Transfer", tc_buf_slice(&payload),
-                                CLUSTER_DEADLINE_MS, &response);
-    tc_buf_deinit(&payload);
-    tc_buf_deinit(&response);
-    return err;
+    const struct cluster *c = v->cluster;
+    return proto_call(rpc_target(c->rpc, c->storage[g->leader_node], CLUSTER_DEADLINE_MS),
+                      "/tercet.Storage/Transfer", &request.base, NULL);
 }
 
 /* Wait until another replica reports that it is the leader. */

@@ -4,8 +4,7 @@
 #include "cluster/admin/cluster.h"
 #include "cluster/emit/emit.h"
 #include "env/posix/posix.h"
-#include "proto/bytes.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 #include "telemetry/availability/tally/tally.h"
 
 #include <inttypes.h>
@@ -190,13 +189,12 @@ static void print_report(Tercet__Pb__AvailabilityDay *const *days, size_t day_co
 static tc_err read_day(const struct cluster *c, uint32_t day,
                        Tercet__Pb__AvailabilityDay **ret_day) {
     Tercet__Pb__AvailabilityRequest request = TERCET__PB__AVAILABILITY_REQUEST__INIT;
-    struct tc_buf packed = {0}, reply = {0};
+    struct tc_buf reply = {0};
     char text[32];
     const char *date = time_text(day, 0, text);
     request.day = day;
-    proto_append(&packed, &request.base);
-    tc_err err = rpc_unary_wait(c->rpc, c->scrubber, AVAILABILITY_READ_METHOD,
-                                tc_buf_slice(&packed), READ_MS, &reply);
+    tc_err err = proto_call(rpc_target(c->rpc, c->scrubber, READ_MS), AVAILABILITY_READ_METHOD,
+                            &request.base, &reply);
     if (err == TC_OK && (*ret_day = availability_unpack(tc_buf_slice(&reply), day)) == NULL)
         err = TC_ECORRUPT;
     if (err == TC_ECORRUPT || (err == TC_OK && (*ret_day)->damaged_reports > 0)) {
@@ -211,7 +209,6 @@ static tc_err read_day(const struct cluster *c, uint32_t day,
                 "tercet availability: the scrubber at %s cannot read the records for %.10s: %.*s\n",
                 c->scrubber, date, TC_SLICE_ARGS(why));
     }
-    tc_buf_deinit(&packed);
     tc_buf_deinit(&reply);
     return err;
 }

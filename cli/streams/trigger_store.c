@@ -6,7 +6,7 @@
 #include "core/cluster/format_levels.h"
 #include "iam/admin/admin.h"
 #include "proto/bytes.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 #include "schema/capture.h"
 #include "stream/trigger/secrets.h"
 
@@ -63,26 +63,20 @@ static bool choose_stream(const struct view *v, Tercet__Pb__TriggerRecord *d) {
  * date the records, and this machine's may differ. */
 static uint64_t read_cluster_ms(const struct cluster *c) {
     Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
-    struct tc_buf payload = {0}, response = {0};
     const uint64_t began_ms = admin_now_ms();
     uint64_t slowest_ms = UINT64_MAX; /* as of began_ms */
     request.group_id = SYSTEM_GID;
-    proto_append(&payload, &request.base);
     for (size_t i = 0; i < c->storage_count; i++) {
         if (c->reports[i] == NULL)
             continue;
-        tc_buf_clear(&response);
+        Tercet__Pb__ReadLogReply *reply;
         /* A store that lacks the group responds with an error, and still reports its time. */
-        TC_IGNORE(rpc_unary_wait(c->rpc, c->storage[i], "/tercet.Storage/ReadLog",
-                                 tc_buf_slice(&payload), CLOCK_DEADLINE_MS, &response));
-        Tercet__Pb__ReadLogReply *reply =
-            tercet__pb__read_log_reply__unpack(NULL, response.len, response.data);
+        TC_IGNORE(proto_call_read_log(rpc_target(c->rpc, c->storage[i], CLOCK_DEADLINE_MS),
+                                      &request, &reply));
         if (reply && reply->now_ms)
             slowest_ms = min_u64(slowest_ms, reply->now_ms - (admin_now_ms() - began_ms));
         tercet__pb__read_log_reply__free_unpacked(reply, NULL);
     }
-    tc_buf_deinit(&payload);
-    tc_buf_deinit(&response);
     return slowest_ms == UINT64_MAX ? 0 : slowest_ms + (admin_now_ms() - began_ms);
 }
 

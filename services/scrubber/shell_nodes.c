@@ -18,15 +18,15 @@ static tc_err call_store(void *user, const char *addr, const char *method, struc
     return stop_token_call(c->stop_token, c->rpc, addr, method, request, deadline_ms, ret_reply);
 }
 
-static Tercet__Pb__NodeInfoReply *await_response(struct call *call,
-                                                 const struct paged_report_source *source) {
+static Tercet__Pb__NodeInfoReply *await_response(struct call *call, struct proto_target store,
+                                                 struct tc_slice request) {
     struct tc_buf reply = {0};
     Tercet__Pb__NodeInfoReply *info = NULL;
     const tc_err err = call ? stop_token_call_end(call, &reply) : TC_EUNAVAILABLE;
     if (err == TC_OK)
         info = tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data);
     tc_buf_deinit(&reply);
-    return err == TC_ELIMIT ? paged_report_fetch(source) : info;
+    return err == TC_ELIMIT ? paged_report_fetch(store, request) : info;
 }
 
 void nodes_ask_all(struct stop_token *stop_token, struct rpc *rpc, struct tc_slice request,
@@ -35,11 +35,10 @@ void nodes_ask_all(struct stop_token *stop_token, struct rpc *rpc, struct tc_sli
     struct call *calls[WINDOW];
     for (size_t done = 0, sent = 0; done < count; done++) {
         for (; sent < count && sent < done + WINDOW; sent++)
-            if (stop_token_call_begin(stop_token, rpc, nodes[sent].addr, SCRUB_NODE_INFO_METHOD,
-                                      request, deadline_ms, &calls[sent % WINDOW]) != TC_OK)
+            if (stop_token_call_begin(stop_token, rpc, nodes[sent].addr, NODE_INFO_METHOD, request,
+                                      deadline_ms, &calls[sent % WINDOW]) != TC_OK)
                 calls[sent % WINDOW] = NULL;
-        const struct paged_report_source source = {call_store, &caller, nodes[done].addr,
-                                                   deadline_ms, request};
-        nodes[done].info = await_response(calls[done % WINDOW], &source);
+        const struct proto_target store = {call_store, &caller, nodes[done].addr, deadline_ms};
+        nodes[done].info = await_response(calls[done % WINDOW], store, request);
     }
 }

@@ -6,7 +6,7 @@
 #include "daemon/discovery.h"
 #include "engine/system/paged_report.h"
 #include "proto/bytes.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -98,25 +98,17 @@ static void discover_scrubbers(struct cluster *c) {
 void cluster_choose_scrubber(struct cluster *c) {
     discover_scrubbers(c);
     for (size_t i = 0; i < c->scrubber_count && c->scrubber_count > 1; i++) {
-        struct tc_buf response = {0};
-        tc_err err = rpc_unary_wait(c->rpc, c->scrubbers[i], "/tercet.Scrubber/Progress",
-                                    TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &response);
-        tc_buf_deinit(&response);
-        if (err == TC_OK) {
+        const struct proto_target to = rpc_target(c->rpc, c->scrubbers[i], CLUSTER_DEADLINE_MS);
+        if (proto_call(to, "/tercet.Scrubber/Progress", NULL, NULL) == TC_OK) {
             c->scrubber = c->scrubbers[i];
             return;
         }
     }
 }
 
-static tc_err call_store(void *rpc, const char *addr, const char *method, struct tc_slice request,
-                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
-    return rpc_unary_wait(rpc, addr, method, request, deadline_ms, ret_reply);
-}
-
 static size_t request_node_info(struct cluster *c, struct tc_slice request) {
-    const struct catalog_fan fan = {c->rpc, "/tercet.Storage/NodeInfo", request,
-                                    CLUSTER_DEADLINE_MS, .window = REPORTS_AT_ONCE};
+    const struct catalog_fan fan = {c->rpc, NODE_INFO_METHOD, request, CLUSTER_DEADLINE_MS,
+                                    .window = REPORTS_AT_ONCE};
     struct catalog_response *responses = calloc(c->storage_count + 1, sizeof *responses);
     const char *rejected_by = NULL;
     size_t responded = 0;
@@ -128,8 +120,8 @@ static size_t request_node_info(struct cluster *c, struct tc_slice request) {
         if (responses[i].err == TC_OK)
             c->reports[i] = tercet__pb__node_info_reply__unpack(NULL, payload->len, payload->data);
         if (responses[i].err == TC_ELIMIT)
-            c->reports[i] = paged_report_fetch(&(struct paged_report_source){
-                call_store, c->rpc, c->storage[i], CLUSTER_DEADLINE_MS, request});
+            c->reports[i] =
+                paged_report_fetch(rpc_target(c->rpc, c->storage[i], CLUSTER_DEADLINE_MS), request);
         if (responses[i].err == TC_EAUTH && rejected_by == NULL)
             rejected_by = c->storage[i];
         responded += c->reports[i] != NULL;

@@ -1,7 +1,7 @@
 #include "cluster/catalog/replicator.h"
 
 #include "proto/arena.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 tc_err catalog_replicators_find(struct catalog *c, struct tc_arena *arena,
                                 struct catalog_replicators *ret_replicators) {
@@ -28,10 +28,9 @@ static Tercet__Pb__RegionReply *failure(struct tc_arena *arena, struct tc_slice 
 tc_err catalog_replicator_call(struct rpc *rpc, const char *addr,
                                const Tercet__Pb__RegionRequest *request, uint32_t deadline_ms,
                                struct tc_arena *arena, Tercet__Pb__RegionReply **ret_reply) {
-    struct tc_buf packed = {0}, response = {0}, problem = {0};
-    proto_append(&packed, &request->base);
-    tc_err err = rpc_unary_wait(rpc, addr, CATALOG_REPLICATOR_METHOD, tc_buf_slice(&packed),
-                                deadline_ms, &response);
+    struct tc_buf response = {0}, problem = {0};
+    tc_err err = proto_call(rpc_target(rpc, addr, deadline_ms), CATALOG_REPLICATOR_METHOD,
+                            &request->base, &response);
     Tercet__Pb__RegionReply *reply =
         proto_arena_unpack(arena, &tercet__pb__region_reply__descriptor, tc_buf_slice(&response));
     if (reply == NULL || (err != TC_OK && reply->problem[0] == '\0')) {
@@ -39,7 +38,6 @@ tc_err catalog_replicator_call(struct rpc *rpc, const char *addr,
         tc_buf_printf(&problem, "tercet-replicator at %s: %s", addr, tc_err_text(err));
         reply = failure(arena, tc_buf_slice(&problem));
     }
-    tc_buf_deinit(&packed);
     tc_buf_deinit(&response);
     tc_buf_deinit(&problem);
     *ret_reply = reply;

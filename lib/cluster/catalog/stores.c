@@ -4,9 +4,8 @@
 #include "engine/addrbook/exchange.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
-#include "proto/bytes.h"
 #include "proto/storage.pb-c.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 #include <stdlib.h>
 
@@ -169,25 +168,18 @@ enum seed {
  */
 static enum seed identify_seed(struct catalog_stores *s, size_t seed) {
     Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
-    struct tc_buf packed = {0}, response = {0};
+    Tercet__Pb__NodeInfoReply *info;
     uint64_t group_id = SYSTEM_GID; /* a report of all groups may not fit in a message */
     request.group_ids = &group_id;
     request.n_group_ids = 1;
-    proto_append(&packed, &request.base);
-    tc_err err = rpc_unary_wait(s->rpc, s->seeds[seed], "/tercet.Storage/NodeInfo",
-                                tc_buf_slice(&packed), STORES_DEADLINE_MS, &response);
-    tc_buf_deinit(&packed);
-    Tercet__Pb__NodeInfoReply *info =
-        err == TC_OK ? tercet__pb__node_info_reply__unpack(NULL, response.len, response.data)
-                     : NULL;
+    tc_err err = proto_call_node_info(rpc_target(s->rpc, s->seeds[seed], STORES_DEADLINE_MS),
+                                      &request, &info);
     enum seed kind = err == TC_EUNSUPPORTED ? SEED_OTHER : SEED_UNREACHABLE;
     if (info && info->store_uuid.len == sizeof s->seed_ids[seed]) {
         memcpy(s->seed_ids[seed], info->store_uuid.data, sizeof s->seed_ids[seed]);
         kind = SEED_STORE;
     }
-    if (info)
-        tercet__pb__node_info_reply__free_unpacked(info, NULL);
-    tc_buf_deinit(&response);
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
     return kind;
 }
 

@@ -12,23 +12,18 @@ enum {
     ROUNDS_MAX = 8,
 };
 
-static Tercet__Pb__NodeInfoReply *call_store(const struct paged_report_source *s,
+static Tercet__Pb__NodeInfoReply *call_store(struct proto_target s, struct tc_slice common,
                                              const Tercet__Pb__NodeInfoRequest *request) {
     struct tc_buf packed = {0}, response = {0};
     Tercet__Pb__NodeInfoReply *reply = NULL;
-    tc_buf_append_slice(&packed, s->request); /* protobuf merges concatenated messages */
+    tc_buf_append_slice(&packed, common); /* protobuf merges concatenated messages */
     proto_append(&packed, &request->base);
-    if (s->call(s->user, s->addr, "/tercet.Storage/NodeInfo", tc_buf_slice(&packed), s->deadline_ms,
-                &response) == TC_OK)
+    if (s.call(s.user, s.addr, NODE_INFO_METHOD, tc_buf_slice(&packed), s.deadline_ms, &response) ==
+        TC_OK)
         reply = tercet__pb__node_info_reply__unpack(NULL, response.len, response.data);
     tc_buf_deinit(&packed);
     tc_buf_deinit(&response);
     return reply;
-}
-
-static void free_reply(Tercet__Pb__NodeInfoReply *reply) {
-    if (reply)
-        tercet__pb__node_info_reply__free_unpacked(reply, NULL);
 }
 
 static int compare_id_with_replica(const void *id, const void *replica) {
@@ -56,13 +51,14 @@ static bool take_replicas(Tercet__Pb__NodeInfoReply *to, Tercet__Pb__NodeInfoRep
             to->replicas[to->n_replicas++] = from->replicas[i];
         from->n_replicas = 0;
     }
-    free_reply(from);
+    tercet__pb__node_info_reply__free_unpacked(from, NULL);
     return matches;
 }
 
 /* Add the groups that the report's census lists and its replicas lack. Return TC_ESTALE if there
  * were any, because the store may have created others in the meantime. */
-static tc_err add_missing(const struct paged_report_source *s, Tercet__Pb__NodeInfoReply *report) {
+static tc_err add_missing(struct proto_target s, struct tc_slice common,
+                          Tercet__Pb__NodeInfoReply *report) {
     const Tercet__Pb__Census *census = report->census;
     const size_t known = report->n_replicas;
     tc_err err = TC_OK;
@@ -80,29 +76,30 @@ static tc_err add_missing(const struct paged_report_source *s, Tercet__Pb__NodeI
                 ids[request.n_group_ids++] = census->entries[at];
         if (request.n_group_ids == 0)
             break;
-        if (!take_replicas(report, call_store(s, &request)))
+        if (!take_replicas(report, call_store(s, common, &request)))
             return TC_EUNAVAILABLE;
         err = TC_ESTALE;
     }
     return err;
 }
 
-Tercet__Pb__NodeInfoReply *paged_report_fetch(const struct paged_report_source *source) {
+Tercet__Pb__NodeInfoReply *paged_report_fetch(struct proto_target store,
+                                              struct tc_slice failed_request) {
     Tercet__Pb__CensusPosition start = TERCET__PB__CENSUS_POSITION__INIT;
     Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
     Tercet__Pb__NodeInfoReply *report = NULL;
     tc_err err = TC_ESTALE;
     request.since = &start;
     for (int i = 0; i < ROUNDS_MAX && err == TC_ESTALE; i++) {
-        Tercet__Pb__NodeInfoReply *newer = call_store(source, &request);
+        Tercet__Pb__NodeInfoReply *newer = call_store(store, failed_request, &request);
         if (newer == NULL)
             break;
         (void)take_replicas(newer, report); /* after a restart, all are fetched again */
         report = newer;
-        err = add_missing(source, report);
+        err = add_missing(store, failed_request, report);
     }
     if (err == TC_OK)
         return report;
-    free_reply(report);
+    tercet__pb__node_info_reply__free_unpacked(report, NULL);
     return NULL;
 }

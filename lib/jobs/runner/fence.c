@@ -6,7 +6,6 @@
  * a ticket, so either the confirmation fails or the successor's ticket is the newer one.
  */
 #include "jobs/runner/runner_private.h"
-#include "proto/bytes.h"
 
 enum {
     CALL_MS = 10000,
@@ -15,21 +14,12 @@ enum {
 static tc_err request_ticket(struct jobs *j, const char *addr, uint64_t group_id,
                              uint64_t *ret_ticket) {
     Tercet__Pb__FillRequest request = TERCET__PB__FILL_REQUEST__INIT;
-    struct tc_buf packed = {0}, reply = {0};
+    Tercet__Pb__FillReply *granted;
     request.group_id = group_id;
     request.new_ticket = true;
-    proto_append(&packed, &request.base);
-    tc_err err = stop_token_call(j->stop_token, j->config.rpc, addr, "/tercet.Storage/Fill",
-                                 tc_buf_slice(&packed), CALL_MS, &reply);
-    Tercet__Pb__FillReply *granted =
-        err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
-    if (err == TC_OK && granted == NULL)
-        err = TC_ECORRUPT;
+    tc_err err = proto_call_fill(scrub_target(&j->env, addr, CALL_MS), &request, &granted);
     *ret_ticket = granted ? granted->ticket : 0;
-    if (granted)
-        tercet__pb__fill_reply__free_unpacked(granted, NULL);
-    tc_buf_deinit(&packed);
-    tc_buf_deinit(&reply);
+    tercet__pb__fill_reply__free_unpacked(granted, NULL);
     return err == TC_EINVAL ? TC_OK : err; /* a leader of release 3817545 has no tickets */
 }
 

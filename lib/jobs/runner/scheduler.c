@@ -41,16 +41,13 @@ struct schedule_pass {
 static tc_err read_cluster_time(struct schedule_pass *p, uint64_t *ret_ms) {
     struct jobs *j = p->jobs;
     Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
-    struct tc_buf packed = {0};
+    Tercet__Pb__ReadLogReply *reply; /* errors have a time too */
+    const char *leader = j->catalog.addrs[j->catalog.leader_index];
     request.group_id = SYSTEM_GID;
-    TC_IGNORE(stop_token_call(j->stop_token, j->config.rpc,
-                              j->catalog.addrs[j->catalog.leader_index], "/tercet.Storage/ReadLog",
-                              proto_arena_pack(&p->arena, &request.base), CATALOG_DEADLINE_MS,
-                              &packed)); /* errors have a time too */
-    const Tercet__Pb__ReadLogReply *reply = proto_arena_unpack(
-        &p->arena, &tercet__pb__read_log_reply__descriptor, tc_buf_slice(&packed));
-    tc_buf_deinit(&packed);
+    TC_IGNORE(
+        proto_call_read_log(scrub_target(&j->env, leader, CATALOG_DEADLINE_MS), &request, &reply));
     *ret_ms = reply ? reply->now_ms : 0;
+    tercet__pb__read_log_reply__free_unpacked(reply, NULL);
     return *ret_ms != 0 ? TC_OK : TC_EUNAVAILABLE;
 }
 

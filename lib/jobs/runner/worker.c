@@ -226,6 +226,7 @@ tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number, stru
     j->runner = r;
     j->serves = serves;
     j->stop_token = stop_token_new();
+    j->env = (struct scrub_env){.ask = call_node, .user = j}; /* open_worker adds the rest */
     posix_fs_init(&j->fs);
     posix_clock_init(&j->clock);
     catalog_open(&j->catalog, j->config.rpc, storage->items, storage->count);

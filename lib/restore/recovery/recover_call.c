@@ -1,8 +1,7 @@
 /* The requests that a recovery sends to storage nodes. */
 #include "engine/system/system.h"
-#include "proto/bytes.h"
 #include "restore/recovery/recover_plan.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +13,6 @@ enum {
 tc_err recover_call(struct cluster *c, const struct recover_group *g, size_t node,
                     const struct recover_options *apply, Tercet__Pb__RecoverReply **ret_reply) {
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
-    struct tc_buf packed = {0}, response = {0};
     req.group_id = g->group->group_id;
     if (apply) {
         req.store_uuid = c->reports[node]->store_uuid;
@@ -22,22 +20,13 @@ tc_err recover_call(struct cluster *c, const struct recover_group *g, size_t nod
         req.n_lost = g->lost_count;
         req.without_archive = apply->without_archive;
     }
-    proto_append(&packed, &req.base);
-    tc_err err = rpc_unary_wait(c->rpc, c->storage[node], "/tercet.Storage/Recover",
-                                tc_buf_slice(&packed), CLUSTER_DEADLINE_MS, &response);
-    if (err == TC_OK)
-        *ret_reply = tercet__pb__recover_reply__unpack(NULL, response.len, response.data);
-    if (err == TC_OK && *ret_reply == NULL)
-        err = TC_ECORRUPT;
-    tc_buf_deinit(&packed);
-    tc_buf_deinit(&response);
-    return err;
+    return proto_call_recover(rpc_target(c->rpc, c->storage[node], CLUSTER_DEADLINE_MS), &req,
+                              ret_reply);
 }
 
 tc_err recover_accept_rollback(struct cluster *c, size_t node, size_t *ret_fenced) {
     const Tercet__Pb__NodeInfoReply *n = c->reports[node];
     Tercet__Pb__RecoverRequest req = TERCET__PB__RECOVER_REQUEST__INIT;
-    struct tc_buf packed = {0}, response = {0};
     *ret_fenced = 0;
     for (size_t i = 0; i < n->n_replicas; i++)
         *ret_fenced += recover_is_fenced(n->replicas[i]);
@@ -45,28 +34,16 @@ tc_err recover_accept_rollback(struct cluster *c, size_t node, size_t *ret_fence
         return TC_OK;
     req.store_uuid = n->store_uuid;
     req.accept_rollback = true;
-    proto_append(&packed, &req.base);
-    tc_err err = rpc_unary_wait(c->rpc, c->storage[node], "/tercet.Storage/Recover",
-                                tc_buf_slice(&packed), CLUSTER_DEADLINE_MS, &response);
-    tc_buf_deinit(&packed);
-    tc_buf_deinit(&response);
-    return err;
+    return proto_call(rpc_target(c->rpc, c->storage[node], CLUSTER_DEADLINE_MS),
+                      "/tercet.Storage/Recover", &req.base, NULL);
 }
 
 static bool probe_replica(struct cluster *c, size_t node,
                           const Tercet__Pb__ReplicaAliveRequest *req) {
-    struct tc_buf packed = {0}, response = {0};
-    proto_append(&packed, &req->base);
-    tc_err err = rpc_unary_wait(c->rpc, c->storage[node], "/tercet.Storage/ReplicaAlive",
-                                tc_buf_slice(&packed), ALIVE_DEADLINE_MS, &response);
-    Tercet__Pb__ReplicaAliveReply *reply =
-        err == TC_OK ? tercet__pb__replica_alive_reply__unpack(NULL, response.len, response.data)
-                     : NULL;
-    bool alive = reply && reply->alive;
-    if (reply)
-        tercet__pb__replica_alive_reply__free_unpacked(reply, NULL);
-    tc_buf_deinit(&packed);
-    tc_buf_deinit(&response);
+    const struct proto_target to = rpc_target(c->rpc, c->storage[node], ALIVE_DEADLINE_MS);
+    Tercet__Pb__ReplicaAliveReply *reply;
+    bool alive = proto_call_replica_alive(to, req, &reply) == TC_OK && reply->alive;
+    tercet__pb__replica_alive_reply__free_unpacked(reply, NULL);
     return alive;
 }
 

@@ -87,22 +87,17 @@ Tercet__Pb__ScrubIndexReply *scrub__request_index_page(struct scrub_index_run *x
                                                        const struct scrub_side *s, size_t group,
                                                        struct tc_slice after, uint32_t bucket) {
     Tercet__Pb__ScrubIndexRequest req = TERCET__PB__SCRUB_INDEX_REQUEST__INIT;
-    struct tc_buf packed = {0}, reply = {0};
+    Tercet__Pb__ScrubIndexReply *m;
     req.group_id = s->group[group].partition->group_id;
     req.id = x->which->id;
     req.after = proto_bytes(after);
     req.bucket = bucket;
-    proto_append(&packed, &req.base);
-    tc_err err = x->env->ask(x->env->user, s->group[group].addr, "/tercet.Storage/ScrubIndex",
-                             tc_buf_slice(&packed), SCRUB_DEADLINE_MS, &reply);
-    Tercet__Pb__ScrubIndexReply *m =
-        err == TC_OK ? tercet__pb__scrub_index_reply__unpack(NULL, reply.len, reply.data) : NULL;
+    TC_IGNORE(proto_call_scrub_index(scrub_target(x->env, s->group[group].addr, SCRUB_DEADLINE_MS),
+                                     &req, &m));
     if (m && (m->n_sums != BTREE_BUCKET_COUNT || m->n_keys != m->n_hashes)) {
         tercet__pb__scrub_index_reply__free_unpacked(m, NULL);
         m = NULL;
     }
-    tc_buf_deinit(&packed);
-    tc_buf_deinit(&reply);
     return m;
 }
 

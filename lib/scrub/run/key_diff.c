@@ -67,15 +67,9 @@ static tc_err request_bucket(struct scrub_run *p, const struct scrub_run_replica
     Tercet__Pb__ScrubBucketRequest request = TERCET__PB__SCRUB_BUCKET_REQUEST__INIT;
     request.group_id = p->group_id;
     request.bucket = bucket;
-    struct tc_buf packed = {0};
-    tc_err err = scrub__call_replica(p, r, "/tercet.Storage/ScrubBucket", &request.base,
-                                     SCRUB_DEADLINE_MS, &packed);
-    if (err == TC_OK)
-        k->reply = tercet__pb__scrub_bucket_reply__unpack(NULL, packed.len, packed.data);
-    tc_buf_deinit(&packed);
-    if (err != TC_OK)
-        return err;
-    if (k->reply == NULL || k->reply->n_keys != k->reply->n_hashes)
+    TC_TRY(proto_call_scrub_bucket(scrub_target(p->env, r->addr, SCRUB_DEADLINE_MS), &request,
+                                   &k->reply));
+    if (k->reply->n_keys != k->reply->n_hashes)
         return TC_ECORRUPT;
     for (size_t i = 0; i < k->reply->n_keys; i++)
         keys_add(k, tc_slice(k->reply->keys[i].data, k->reply->keys[i].len), k->reply->hashes[i]);

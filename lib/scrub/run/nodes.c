@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/sort.h"
 #include "engine/system/paged_report.h"
-#include "proto/bytes.h"
 
 #include <stdlib.h>
 
@@ -108,17 +107,16 @@ static struct scrub_nodes allocate_nodes(size_t max) {
     return n;
 }
 
+struct proto_target scrub_target(const struct scrub_env *env, const char *addr,
+                                 uint32_t deadline_ms) {
+    return (struct proto_target){env->ask, env->user, addr, deadline_ms};
+}
+
 static void ask_one_by_one(const struct scrub_env *env, struct scrub_nodes *n) {
     for (size_t i = 0; i < n->count; i++) {
-        struct tc_buf reply = {0};
-        const tc_err err = env->ask(env->user, n->node[i].addr, SCRUB_NODE_INFO_METHOD,
-                                    TC_SLICE_EMPTY, SCRUB_DEADLINE_MS, &reply);
-        if (err == TC_OK)
-            n->node[i].info = tercet__pb__node_info_reply__unpack(NULL, reply.len, reply.data);
-        if (err == TC_ELIMIT)
-            n->node[i].info = paged_report_fetch(&(struct paged_report_source){
-                env->ask, env->user, n->node[i].addr, SCRUB_DEADLINE_MS, TC_SLICE_EMPTY});
-        tc_buf_deinit(&reply);
+        const struct proto_target to = scrub_target(env, n->node[i].addr, SCRUB_DEADLINE_MS);
+        if (proto_call_node_info(to, NULL, &n->node[i].info) == TC_ELIMIT)
+            n->node[i].info = paged_report_fetch(to, TC_SLICE_EMPTY);
     }
 }
 
@@ -287,18 +285,4 @@ bool scrub_nodes_show_all_groups(const struct scrub_nodes *n,
         down_zone = zone;
     }
     return down_zone == NULL || two_other_zones_responded(n, down_zone);
-}
-
-tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_replica *r,
-                           const char *method, const ProtobufCMessage *request,
-                           uint32_t deadline_ms, struct tc_buf *ret_reply) {
-    if (r->addr == NULL)
-        return TC_EUNAVAILABLE;
-    struct tc_buf packed = {0};
-    proto_append(&packed, request);
-    tc_buf_clear(ret_reply);
-    tc_err err =
-        p->env->ask(p->env->user, r->addr, method, tc_buf_slice(&packed), deadline_ms, ret_reply);
-    tc_buf_deinit(&packed);
-    return err;
 }

@@ -7,11 +7,13 @@
 #define TC_SCRUB_RUN_NODES_H
 
 #include "base/buf.h"
-#include "proto/storage.pb-c.h"
-
-#define SCRUB_NODE_INFO_METHOD "/tercet.Storage/NodeInfo"
+#include "proto/call.h"
 
 struct scrub_env;
+
+/* A node that is called through env->ask. */
+struct proto_target scrub_target(const struct scrub_env *env, const char *addr,
+                                 uint32_t deadline_ms);
 
 struct scrub_node {
     const char *addr;                /* borrowed */

@@ -17,14 +17,10 @@ static void report_bad_page(struct scrub_run *p, const struct scrub_run_replica 
 static tc_err scrub_replica(struct scrub_run *p, const struct scrub_run_replica *r) {
     Tercet__Pb__ScrubPagesRequest request = TERCET__PB__SCRUB_PAGES_REQUEST__INIT;
     request.group_id = p->group_id;
-    struct tc_buf packed = {0};
-    tc_err err = scrub__call_replica(p, r, "/tercet.Storage/ScrubPages", &request.base,
-                                     p->env->pages_deadline_ms, &packed);
-    Tercet__Pb__ScrubPagesReply *reply =
-        err == TC_OK || err == TC_ECORRUPT
-            ? tercet__pb__scrub_pages_reply__unpack(NULL, packed.len, packed.data)
-            : NULL;
-    if (reply) {
+    Tercet__Pb__ScrubPagesReply *reply;
+    tc_err err = proto_call_scrub_pages(scrub_target(p->env, r->addr, p->env->pages_deadline_ms),
+                                        &request, &reply);
+    if (reply && (err == TC_OK || err == TC_ECORRUPT)) {
         p->out->pages += reply->pages;
         for (size_t i = 0; i < reply->n_bad; i++)
             report_bad_page(p, r, reply->bad[i]);
@@ -32,10 +28,10 @@ static tc_err scrub_replica(struct scrub_run *p, const struct scrub_run_replica 
             scrub__add_finding(
                 p, "pages", r->name,
                 "all pages are intact, but their items do not match the stored content checksums");
-        tercet__pb__scrub_pages_reply__free_unpacked(reply, NULL);
+        err = TC_OK;
     }
-    tc_buf_deinit(&packed);
-    return err == TC_ECORRUPT && reply ? TC_OK : err;
+    tercet__pb__scrub_pages_reply__free_unpacked(reply, NULL);
+    return err;
 }
 
 void scrub__check_pages(struct scrub_run *p) {

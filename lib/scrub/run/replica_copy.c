@@ -22,12 +22,9 @@ static tc_err copy_page(struct scrub_run *p, struct tc_buf *after) {
     Tercet__Pb__ScrubRowsRequest request = TERCET__PB__SCRUB_ROWS_REQUEST__INIT;
     request.group_id = p->group_id;
     request.after = proto_bytes(tc_buf_slice(after));
-    TC_TRY(scrub__call_replica(p, source_of(p), "/tercet.Storage/ScrubRows", &request.base,
-                               SCRUB_DEADLINE_MS, &p->object));
-    Tercet__Pb__ScrubRowsReply *page =
-        tercet__pb__scrub_rows_reply__unpack(NULL, p->object.len, p->object.data);
-    if (page == NULL)
-        return TC_ECORRUPT;
+    Tercet__Pb__ScrubRowsReply *page;
+    TC_TRY(proto_call_scrub_rows(scrub_target(p->env, source_of(p)->addr, SCRUB_DEADLINE_MS),
+                                 &request, &page));
     tc_err err = page->n_keys != page->n_values ? TC_ECORRUPT : page->n_keys ? TC_OK : TC_EEND;
     for (size_t i = 0; i < page->n_keys && err == TC_OK; i++)
         err = reference_snapshot_item(p->reference, proto_slice(page->keys[i]),

@@ -102,10 +102,6 @@ void scrub__nodes_query_again(const struct scrub_env *env, const struct scrub_no
                               struct scrub_nodes *ret_nodes);
 /* Request NodeInfo again and replace the responses in n. */
 void scrub__nodes_refresh(const struct scrub_env *env, struct scrub_nodes *n);
-/* Pack the request and send it to the replica's node. The caller unpacks the response. */
-tc_err scrub__call_replica(const struct scrub_run *p, const struct scrub_run_replica *r,
-                           const char *method, const ProtobufCMessage *request,
-                           uint32_t deadline_ms, struct tc_buf *ret_reply);
 
 /* Fill p->replica with the group's storage replicas. Return false if no node has the group. */
 bool scrub__collect_replicas(struct scrub_run *p, const struct scrub_nodes *nodes);

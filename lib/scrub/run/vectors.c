@@ -14,24 +14,15 @@ static tc_err request_marker(struct scrub_run *p) {
     Tercet__Pb__ScrubMarkRequest request = TERCET__PB__SCRUB_MARK_REQUEST__INIT;
     request.group_id = p->group_id;
     request.unhurried = p->is_quick;
-    struct tc_buf reply = {0};
     tc_err err = TC_ENOTLEADER;
     for (size_t i = 0; i < p->replica_count && p->index == 0; i++) {
-        tc_err one = scrub__call_replica(p, &p->replica[i], "/tercet.Storage/ScrubMark",
-                                         &request.base, SCRUB_DEADLINE_MS, &reply);
-        if (one != TC_OK) {
-            err = one == TC_ENOTLEADER || one == TC_EUNKNOWN ? err : one;
-            continue;
-        }
-        Tercet__Pb__ScrubMarkReply *mark =
-            tercet__pb__scrub_mark_reply__unpack(NULL, reply.len, reply.data);
-        err = mark ? TC_OK : TC_ECORRUPT;
-        if (mark) {
-            p->index = mark->index;
-            tercet__pb__scrub_mark_reply__free_unpacked(mark, NULL);
-        }
+        Tercet__Pb__ScrubMarkReply *mark;
+        tc_err one = proto_call_scrub_mark(
+            scrub_target(p->env, p->replica[i].addr, SCRUB_DEADLINE_MS), &request, &mark);
+        err = one == TC_ENOTLEADER || one == TC_EUNKNOWN ? err : one;
+        p->index = mark ? mark->index : 0;
+        tercet__pb__scrub_mark_reply__free_unpacked(mark, NULL);
     }
-    tc_buf_deinit(&reply);
     return err;
 }
 
@@ -54,45 +45,33 @@ tc_err scrub__log_marker(struct scrub_run *p) {
     return err == TC_ENOTLEADER ? TC_EUNAVAILABLE : err;
 }
 
-static tc_err decode_vector(struct tc_slice bytes, struct compare_copy *ret_copy) {
-    Tercet__Pb__ScrubVectorReply *v =
-        tercet__pb__scrub_vector_reply__unpack(NULL, bytes.len, bytes.data);
-    if (v == NULL)
-        return TC_ECORRUPT;
+static tc_err request_vector(struct scrub_run *p, struct scrub_run_replica *r) {
+    Tercet__Pb__ScrubVectorRequest request = TERCET__PB__SCRUB_VECTOR_REQUEST__INIT;
+    Tercet__Pb__ScrubVectorReply *v;
+    request.group_id = p->group_id;
+    request.index = p->index;
+    TC_TRY(proto_call_scrub_vector(scrub_target(p->env, r->addr, SCRUB_DEADLINE_MS), &request, &v));
     tc_err err = v->n_sums == 2 * BTREE_BUCKET_COUNT ? TC_OK : TC_ECORRUPT;
     if (err == TC_OK) {
-        memcpy(ret_copy->sums.sum, v->sums, sizeof ret_copy->sums.sum);
-        ret_copy->item_count = v->item_count;
-        ret_copy->chain = v->chain;
+        memcpy(r->copy.sums.sum, v->sums, sizeof r->copy.sums.sum);
+        r->copy.item_count = v->item_count;
+        r->copy.chain = v->chain;
     }
     tercet__pb__scrub_vector_reply__free_unpacked(v, NULL);
     return err;
 }
 
-static tc_err request_vector(struct scrub_run *p, const struct scrub_run_replica *r,
-                             struct tc_buf *ret_reply) {
-    Tercet__Pb__ScrubVectorRequest request = TERCET__PB__SCRUB_VECTOR_REQUEST__INIT;
-    request.group_id = p->group_id;
-    request.index = p->index;
-    return scrub__call_replica(p, r, "/tercet.Storage/ScrubVector", &request.base,
-                               SCRUB_DEADLINE_MS, ret_reply);
-}
-
 /* Retry for up to apply_wait_ms while the replica has not applied the scrub marker. */
 static tc_err fetch_vector(struct scrub_run *p, struct scrub_run_replica *r) {
-    struct tc_buf reply = {0};
-    tc_err err = request_vector(p, r, &reply);
+    tc_err err = request_vector(p, r);
     if (err == TC_EBUSY)
         scrub__report_wait(p, p->env->apply_wait_ms, "%s to apply index %" PRIu64, r->name,
                            p->index);
     for (uint32_t waited_ms = 0; err == TC_EBUSY && waited_ms < p->env->apply_wait_ms &&
                                  p->env->pause(p->env->user, SCRUB_POLL_MS);
          waited_ms += SCRUB_POLL_MS)
-        err = request_vector(p, r, &reply);
+        err = request_vector(p, r);
     scrub__report_wait_end(p);
-    if (err == TC_OK)
-        err = decode_vector(tc_buf_slice(&reply), &r->copy);
-    tc_buf_deinit(&reply);
     return err;
 }
 

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "cluster/catalog/reshape.h"
 #include "proto/bytes.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 #include "shell_create.h"
 #include "shell_execute_private.h"
 
@@ -45,13 +45,8 @@ const char *shell_action_name(enum plan_action_type type) {
 
 tc_err shell_control(struct catalog *system, uint32_t node, const char *method,
                      const ProtobufCMessage *message) {
-    struct tc_buf request = {0}, answer = {0};
-    proto_append(&request, message);
-    tc_err err = rpc_unary_wait(system->rpc, system->addrs[node], method, tc_buf_slice(&request),
-                                SHELL_CONTROL_DEADLINE_MS, &answer);
-    tc_buf_deinit(&request);
-    tc_buf_deinit(&answer);
-    return err;
+    return proto_call(rpc_target(system->rpc, system->addrs[node], SHELL_CONTROL_DEADLINE_MS),
+                      method, message, NULL);
 }
 
 tc_err shell_write_record(struct catalog *system, const char *kind, struct tc_slice name,

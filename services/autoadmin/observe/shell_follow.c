@@ -3,7 +3,7 @@
 #include "base/minmax.h"
 #include "core/item/item.h"
 #include "proto/bytes.h"
-#include "rpc/unary.h"
+#include "rpc/target.h"
 
 enum {
     CHANGES_DEADLINE_MS = 800,
@@ -84,15 +84,11 @@ static tc_err apply_change(struct shell_observer *o, const Tercet__Pb__SystemCha
 static tc_err call_leader(const struct shell_observer *o, struct tc_buf *ret_response) {
     Tercet__Pb__SystemChangesRequest request = TERCET__PB__SYSTEM_CHANGES_REQUEST__INIT;
     const struct catalog *c = o->system;
-    struct tc_buf payload = {0};
     request.index = o->position.index;
     request.chain = o->position.chain;
-    proto_append(&payload, &request.base);
     tc_buf_clear(ret_response);
-    tc_err err = rpc_unary_wait(c->rpc, c->addrs[c->leader_index], "/tercet.Storage/SystemChanges",
-                                tc_buf_slice(&payload), CHANGES_DEADLINE_MS, ret_response);
-    tc_buf_deinit(&payload);
-    return err;
+    return proto_call(rpc_target(c->rpc, c->addrs[c->leader_index], CHANGES_DEADLINE_MS),
+                      "/tercet.Storage/SystemChanges", &request.base, ret_response);
 }
 
 /* If the call fails, an ordinary read makes the catalog find the leader. */

@@ -2,20 +2,15 @@
 
 #include "engine/system/paged_report.h"
 #include "proto/arena.h"
-#include "rpc/unary.h"
-
-static tc_err call_store(void *rpc, const char *addr, const char *method, struct tc_slice request,
-                         uint32_t deadline_ms, struct tc_buf *ret_reply) {
-    return rpc_unary_wait(rpc, addr, method, request, deadline_ms, ret_reply);
-}
+#include "rpc/target.h"
 
 static void fetch_pages(struct view *v, const Tercet__Pb__NodeInfoRequest *request,
                         struct roster_member *store) {
     Tercet__Pb__NodeInfoRequest common = *request;
     common.n_group_ids = 0; /* they would be added to every page */
-    Tercet__Pb__NodeInfoReply *report = paged_report_fetch(
-        &(struct paged_report_source){call_store, v->rpc, store->address, ROSTER_DEADLINE_MS,
-                                      proto_arena_pack(v->arena, &common.base)});
+    Tercet__Pb__NodeInfoReply *report =
+        paged_report_fetch(rpc_target(v->rpc, store->address, ROSTER_DEADLINE_MS),
+                           proto_arena_pack(v->arena, &common.base));
     if (report == NULL)
         return;
     store->reply = proto_arena_copy(v->arena, &report->base);
@@ -24,7 +19,7 @@ static void fetch_pages(struct view *v, const Tercet__Pb__NodeInfoRequest *reque
 }
 
 struct roster_members replicas_request(struct view *v, const Tercet__Pb__NodeInfoRequest *request) {
-    const struct roster_call call = {.method = "/tercet.Storage/NodeInfo",
+    const struct roster_call call = {.method = NODE_INFO_METHOD,
                                      .request = &request->base,
                                      .reply_type = &tercet__pb__node_info_reply__descriptor};
     const struct roster_members stores =

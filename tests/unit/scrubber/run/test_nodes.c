@@ -49,7 +49,7 @@ static tc_err ask(void *user, const char *addr, const char *method, struct tc_sl
     struct fleet *f = user;
     size_t node = strtoul(addr, NULL, 10);
     (void)request, (void)deadline_ms;
-    assert_string_equal(method, SCRUB_NODE_INFO_METHOD);
+    assert_string_equal(method, NODE_INFO_METHOD);
     f->queries++;
     if (node >= f->reachable)
         return TC_EUNAVAILABLE;

@@ -1,0 +1,1 @@
+tc_test(proto_call LINK proto base)
