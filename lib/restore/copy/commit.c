@@ -52,7 +52,9 @@ static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_
     (void)size_bytes;
     tc_buf_clear(&m->object);
     TC_TRY(objstore_get(m->store, staged_key, &m->object));
-    TC_TRY(copy__verify(m->store, key, tc_buf_slice(&m->object)));
+    /* An object that is stored damaged is moved too, so that it does not block all others. */
+    if (copy__verify(m->store, key, tc_buf_slice(&m->object)) != TC_OK)
+        TC_TRY(copy__read_again(m->store, staged_key, tc_buf_slice(&m->object)));
     TC_TRY(copy__overwrite(m->store, key, tc_buf_slice(&m->object)));
     TC_TRY(remove_siblings(m->store, key));
     return objstore_remove(m->store, staged_key);
