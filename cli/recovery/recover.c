@@ -67,7 +67,8 @@ static bool wait_for_catalog(struct recover_job *j) {
         if (admin_now_ms() >= until_ms) {
             recovery_error(&reporter,
                            "cannot check for groups that have lost all replicas, because the "
-                           "catalog cannot be read; run this command again");
+                           "catalog cannot be read; run this command again. If a table record is "
+                           "damaged, `tercet tables` names it");
             return false;
         }
         admin_sleep_ms(CATALOG_PAUSE_MS);
@@ -274,8 +275,12 @@ static int accept_rollback(struct recover_job *j, const char *name) {
 
 /* An interrupted --apply may have recovered the system group, and not yet skipped its ids. */
 static bool finish_earlier_apply(const struct recovery *r) {
-    return options.apply == NULL || groups_find(&r->groups, SYSTEM_GID) == NULL ||
-           recover_skip_ids(r->cluster, &r->groups, &reporter) != 0;
+    if (options.apply == NULL || groups_find(&r->groups, SYSTEM_GID) == NULL)
+        return true;
+    const uint64_t next_id = recover_skip_ids(r->cluster, &r->groups, &reporter);
+    if (next_id != 0 && !connect_options.json)
+        print_next_id(next_id);
+    return next_id != 0;
 }
 
 static int plan_and_apply(struct recover_job *j) {
