@@ -1,6 +1,7 @@
 /* Prints the router's operation and parameter tables, for compat.py, as tab-separated lines:
  * "op NAME built|unbuilt" and "row PATH KIND FLAGS MIN MAX ENUM-NAMES SHAPE". */
 #include "router/api/api_unbuilt.h"
+#include "router/exec/exec_operations.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -61,7 +61,8 @@ def dump():
         subprocess.run(["protoc-c", f"-I{ROOT}/proto", f"--c_out={generated}", *sorted(ROOT.glob("proto/*.proto"))], check=True)
         shapes = [path for path in sorted(API.parent.rglob("*.c"))
                   if path.name.startswith("api_shape") or "\nSHAPE(" in path.read_text()]
-        sources = [ROOT / "tools/compat/api_dump.c", API / "api_op.c", API / "api_unbuilt.c", API / "api_error.c", *shapes]
+        sources = [ROOT / "tools/compat/api_dump.c", API.parent / "exec/exec_operations.c", API / "api_unbuilt.c",
+                   API / "api_error.c", *shapes]
         command = ["cc", "-D_GNU_SOURCE", "-std=gnu17", "-w", "-no-pie", "-Wl,--unresolved-symbols=ignore-all", f"-I{ROOT}/lib",
                    f"-I{ROOT}/services", f"-I{tmp}", f"-I{generated}", "-o", f"{tmp}/dump"] + [str(s) for s in sources]
         subprocess.run(command, check=True)

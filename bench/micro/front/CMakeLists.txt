@@ -1,5 +1,5 @@
 add_executable(micro_front micro_front.c)
 target_compile_options(micro_front PRIVATE ${TC_WARNINGS})
 target_compile_definitions(micro_front PRIVATE _GNU_SOURCE)
-target_link_libraries(micro_front PRIVATE router_api)
+target_link_libraries(micro_front PRIVATE router_exec)
 set_target_properties(micro_front PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)

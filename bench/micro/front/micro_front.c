@@ -8,6 +8,7 @@
 #include "http/server/http_parser.h"
 #include "http/sigv4/sigv4.h"
 #include "router/api/decode/api_decode.h"
+#include "router/exec/exec_operations.h"
 
 #include <stdio.h>
 #include <stdlib.h>

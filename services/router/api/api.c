@@ -291,7 +291,8 @@ void api__call(struct api *a, struct http_request *r, const char *type) {
     struct tc_slice target;
     if (http_head_get(r->head, TC_SLICE_LIT("x-amz-target"), &target)) {
         req->is_explain = tc_slice_has_prefix(target, explain);
-        req->op = api_op_find(tc_slice_from(target, req->is_explain ? explain.len : 0));
+        req->op =
+            req->api->config.find_op(tc_slice_from(target, req->is_explain ? explain.len : 0));
     }
     if (req->op == NULL) {
         reject_request(req, API_UNKNOWN_OPERATION, TC_SLICE_EMPTY);

@@ -106,6 +106,7 @@ struct api_config {
     const struct api_identities *identities; /* NULL: only the credentials above exist */
     const char *region;                      /* shown in the response to GET / */
     unsigned loop_count;
+    const struct api_op_info *(*find_op)(struct tc_slice target); /* returns NULL if unknown */
     struct api_executor executor;
     struct api_observer observer; /* observer.done may be NULL */
     /* Returns the cluster's Unix time, or 0 if it is not known yet. While it is unknown, the local

@@ -110,11 +110,6 @@ struct api_op_info {
     bool (*check)(struct api_decoder *d, const void *input);
 };
 
-/* Find an operation by the value of X-Amz-Target. Returns NULL if it is unknown. */
-const struct api_op_info *api_op_find(struct tc_slice target);
-/* Return all operations except the console's, for tools and tests. */
-const struct api_op_info *api_op_all(size_t *ret_count);
-
 #define OP(name, id, shape, execute, forward_by, declare, check, ...)                              \
     extern const struct api_shape shape;                                                           \
     bool check(struct api_decoder *d, const void *input);

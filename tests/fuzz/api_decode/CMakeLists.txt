@@ -1,1 +1,1 @@
-tc_fuzz(api_decode LINK router_api)
+tc_fuzz(api_decode LINK router_exec)

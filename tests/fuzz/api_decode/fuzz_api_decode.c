@@ -6,6 +6,7 @@
 #include "router/api/api_unbuilt.h"
 #include "router/api/decode/api_decode.h"
 #include "router/api/transfer/api_types_transfer.h"
+#include "router/exec/exec_operations.h"
 #include "schema/arn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

@@ -14,6 +14,7 @@
 #include "http/sigv4/sigv4.h"
 #include "iam/caller.h"
 #include "router/exec/exec.h"
+#include "router/exec/exec_operations.h"
 #include "router/exec/exec_traffic.h"
 
 #include <stdio.h>
@@ -236,6 +237,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     exec.streams = (struct streams_client *)&exec; /* streams.c only needs it to be set */
     struct api_config config = {.region = exec.region,
                                 .loop_count = 1,
+                                .find_op = api_op_find,
                                 .executor = {.execute = execute_as_caller, .user = &exec}};
     struct api *api = api_new(&config);
     node_open();

@@ -3,6 +3,7 @@
 #include "generate.h"
 
 #include "router/api/api_unbuilt.h"
+#include "router/exec/exec_operations.h"
 
 #include <stdio.h>
 

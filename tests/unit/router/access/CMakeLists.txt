@@ -1,1 +1,1 @@
-tc_test(router_access LINK router_access route)
+tc_test(router_access LINK router_exec route)

@@ -2,6 +2,7 @@
 #include "router/access/access_private.h"
 
 #include "engine/system/system.h"
+#include "router/exec/exec_operations.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,1 +1,1 @@
-tc_test(router_api LINK router_api LABELS unit daemon)
+tc_test(router_api LINK router_exec LABELS unit daemon)

@@ -6,6 +6,7 @@
 #include "http/sigv4/sigv4.h"
 #include "router/api/api.h"
 #include "router/api/api_unbuilt.h"
+#include "router/exec/exec_operations.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -103,6 +104,7 @@ static int setup_with(void **state, bool accept_unknown_keys) {
         .accept_unknown_keys = accept_unknown_keys,
         .region = "us-east-1",
         .loop_count = 1,
+        .find_op = api_op_find,
         .executor = {execute_fake, is_ready, &f->fake},
         .now_s = now_s,
         .now_user = f,

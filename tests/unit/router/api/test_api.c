@@ -1,5 +1,6 @@
 /* Tests of API calls: operations, signatures and bodies. */
 #include "fixture.h"
+#include "router/exec/exec_operations.h"
 
 #include <stdio.h>
 #include <stdlib.h>

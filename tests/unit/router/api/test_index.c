@@ -4,6 +4,7 @@
 
 #include "router/api/api_write.h"
 #include "router/api/decode/api_decode.h"
+#include "router/exec/exec_operations.h"
 
 #include <stdio.h>
 #include <string.h>

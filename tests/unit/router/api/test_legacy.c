@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "router/api/decode/api_decode.h"
+#include "router/exec/exec_operations.h"
 
 #include <stdio.h>
 #include <string.h>

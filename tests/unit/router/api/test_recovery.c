@@ -3,6 +3,7 @@
 
 #include "router/api/decode/api_decode.h"
 #include "router/api/transfer/api_write_transfer.h"
+#include "router/exec/exec_operations.h"
 #include "schema/arn.h"
 
 #include <stdio.h>

@@ -2,6 +2,7 @@
 #include "test_api.h"
 
 #include "router/api/decode/api_decode.h"
+#include "router/exec/exec_operations.h"
 #include "schema/arn.h"
 
 #include <stdio.h>

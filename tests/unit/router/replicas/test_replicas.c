@@ -1,6 +1,7 @@
 /* Global tables without a network: requests, descriptions, and settings from one replica's record
  * to another's. */
 #include "router/api/decode/api_decode.h"
+#include "router/exec/exec_operations.h"
 #include "router/exec/replicas/exec_replica_change.h"
 #include "schema/settings.h"
 

@@ -1,6 +1,7 @@
 /* The router's streams without a network: ARNs, captures in a table record, and responses. */
 #include "core/entry/change.h"
 #include "router/api/decode/api_decode.h"
+#include "router/exec/exec_operations.h"
 #include "router/exec/streams/exec_capture.h"
 #include "router/exec/streams/exec_streams_reply.h"
 

@@ -1,4 +1,4 @@
-#include "router/api/api_op.h"
+#include "router/exec/exec_operations.h"
 
 #include "base/sort.h"
 
