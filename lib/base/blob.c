@@ -1,13 +1,11 @@
 #include "base/blob.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 struct tc_blob *tc_blob_new(size_t len) {
     TC_ASSERT(len <= UINT32_MAX);
-    struct tc_blob *b = malloc(sizeof *b + len);
-    TC_ASSERT(b != NULL);
+    struct tc_blob *b = tc_malloc(sizeof *b + len);
     b->refs = 1;
     b->len = (uint32_t)len;
     return b;

@@ -1,10 +1,10 @@
 #include "base/buf.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 void tc_buf_deinit(struct tc_buf *b) {
     free(b->data);
@@ -17,9 +17,7 @@ static void grow_buffer(struct tc_buf *b, size_t need) {
         TC_ASSERT(cap <= SIZE_MAX / 2);
         cap *= 2;
     }
-    uint8_t *data = realloc(b->data, cap);
-    TC_ASSERT(data != NULL);
-    b->data = data;
+    TC_RESIZE(b->data, cap);
     b->cap = cap;
 }
 
@@ -29,9 +27,7 @@ void tc_buf_shrink(struct tc_buf *b) {
     };
     if (b->cap <= BYTES_KEPT || b->len >= b->cap / 8)
         return;
-    uint8_t *data = realloc(b->data, b->cap / 4);
-    TC_ASSERT(data != NULL);
-    b->data = data;
+    TC_RESIZE(b->data, b->cap / 4);
     b->cap /= 4;
 }
 

@@ -1,9 +1,8 @@
 #include "base/map.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
-
-#include <stdlib.h>
 
 struct tc_map_slot {
     uint8_t *key; /* NULL if the slot is empty or holds a tombstone */
@@ -51,8 +50,7 @@ static struct tc_map_slot *find_free(struct tc_map *m, uint64_t hash) {
 
 static void resize_map(struct tc_map *m, size_t cap) {
     struct tc_map old = *m;
-    m->slots = calloc(cap, sizeof *m->slots);
-    TC_ASSERT(m->slots != NULL);
+    m->slots = tc_calloc(cap, sizeof *m->slots);
     m->cap = cap;
     m->dead = 0;
     for (size_t i = 0; i < old.cap; i++)
@@ -84,8 +82,7 @@ void *tc_map_put(struct tc_map *m, struct tc_slice key, void *value) {
     s = find_free(m, hash);
     if (s->value == &tombstone)
         m->dead--;
-    uint8_t *copy = malloc(key.len ? key.len : 1);
-    TC_ASSERT(copy != NULL);
+    uint8_t *copy = tc_malloc(key.len);
     if (key.len)
         memcpy(copy, key.data, key.len);
     *s = (struct tc_map_slot){.key = copy, .key_len = key.len, .hash = hash, .value = value};

@@ -1,0 +1,1 @@
+tc_test(array LINK base)
