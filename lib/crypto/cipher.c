@@ -1,5 +1,6 @@
 #include "crypto/cipher.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/reader.h"
 #include "crypto/crypto_private.h"
@@ -9,7 +10,6 @@
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
 #include <pthread.h>
-#include <stdlib.h>
 
 enum {
     SALT_OFFSET = 4,
@@ -117,8 +117,8 @@ static bool finish(struct direction *d) {
 
 struct crypto_cipher *crypto_cipher_new(const struct crypto_ring *ring, const char *label,
                                         struct crypto_random *random) {
-    struct crypto_cipher *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL && ring != NULL && label != NULL);
+    struct crypto_cipher *c = tc_malloc(sizeof *c);
+    TC_ASSERT(ring != NULL && label != NULL);
     *c = (struct crypto_cipher){
         .ring = ring, .label = label, .random = random, .writing.encrypts = 1};
     return c;

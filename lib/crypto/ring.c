@@ -1,10 +1,10 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "crypto/crypto_private.h"
 
 #include <openssl/crypto.h>
 #include <pthread.h>
-#include <stdlib.h>
 
 struct crypto_ring {
     enum crypto_ring_purpose purpose;
@@ -52,8 +52,7 @@ static tc_err add_keys(struct crypto_ring *ring, struct tc_slice added) {
 
 struct crypto_ring *crypto__ring_import(enum crypto_ring_purpose purpose, uint32_t oldest,
                                         struct tc_slice keys) {
-    struct crypto_ring *ring = calloc(1, sizeof *ring);
-    TC_ASSERT(ring != NULL);
+    struct crypto_ring *ring = tc_calloc(1, sizeof *ring);
     ring->purpose = purpose;
     pthread_mutex_init(&ring->lock, NULL);
     set_keys(ring, oldest, keys, TC_SLICE_EMPTY);

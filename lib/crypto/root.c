@@ -1,5 +1,6 @@
 #include "crypto/root.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/reader.h"
 #include "crypto/cipher.h"
@@ -10,7 +11,6 @@
 #include <openssl/sha.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define LABEL           "root"
 #define DEVELOPMENT_KEY "tercet-published-development-key"
@@ -62,8 +62,7 @@ void crypto_root_key_set_name(struct crypto_root_key *k, const char *kind, struc
 }
 
 struct crypto_root_key *crypto_root_key_new(const struct crypto_key *key) {
-    struct local_key *k = malloc(sizeof *k);
-    TC_ASSERT(k != NULL);
+    struct local_key *k = tc_malloc(sizeof *k);
     *k = (struct local_key){
         .base = {.wrap = wrap_locally, .unwrap = unwrap_locally, .free = free_local_key},
         .ring = crypto__ring_of(key)};
@@ -94,8 +93,8 @@ tc_err crypto_root_key_verify(const struct crypto_root_key *k, struct tc_slice w
 }
 
 struct crypto_root *crypto_root_new(struct crypto_root_key *first) {
-    struct crypto_root *root = malloc(sizeof *root);
-    TC_ASSERT(root != NULL && first->unwrap != NULL);
+    struct crypto_root *root = tc_malloc(sizeof *root);
+    TC_ASSERT(first->unwrap != NULL);
     *root = (struct crypto_root){.keys = {first}, .count = 1};
     return root;
 }

@@ -1,11 +1,11 @@
 #include "daemon/admin.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "daemon/listen.h"
 #include "daemon/metrics/process_metrics.h"
 
 #include <microhttpd.h>
-#include <stdlib.h>
 
 enum {
     CONNECTIONS_MAX = 64,
@@ -167,8 +167,8 @@ tc_err daemon_admin_start(const struct daemon_admin_config *config,
     TC_TRY(daemon_listen_resolve(config->listen, &addr, &len, /* ret_why= */ NULL));
     unsigned flags =
         MHD_USE_EPOLL_INTERNAL_THREAD | (addr.ss_family == AF_INET6 ? MHD_USE_IPv6 : 0u);
-    struct daemon_admin *a = calloc(1, sizeof *a);
-    TC_ASSERT(a != NULL && config->metrics != NULL);
+    struct daemon_admin *a = tc_calloc(1, sizeof *a);
+    TC_ASSERT(config->metrics != NULL);
     a->config = *config;
     a->config.listen = NULL;
     a->http =

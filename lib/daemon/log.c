@@ -1,12 +1,12 @@
 #include "daemon/log.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -53,8 +53,7 @@ tc_err daemon_log_parse_level(const char *text, enum daemon_log_level *ret_level
 }
 
 struct daemon_log *daemon_log_new(int fd, bool json, enum daemon_log_level level) {
-    struct daemon_log *log = calloc(1, sizeof *log);
-    TC_ASSERT(log != NULL);
+    struct daemon_log *log = tc_calloc(1, sizeof *log);
     log->fd = fd;
     log->json = json;
     log->level = (int)level;

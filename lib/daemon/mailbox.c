@@ -1,10 +1,10 @@
 #include "daemon/mailbox.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <pthread.h>
 #include <sched.h>
-#include <stdlib.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -30,16 +30,14 @@ tc_err daemon_mailbox_new(const struct daemon_mailbox_config *config,
     int fd = -1;
     if (config->eventfd && (fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) < 0)
         return TC_EIO;
-    struct daemon_mailbox *b = calloc(1, sizeof *b);
-    TC_ASSERT(b != NULL);
+    struct daemon_mailbox *b = tc_calloc(1, sizeof *b);
     b->fd = fd;
     b->wake_fn = config->wake;
     b->wake_user = config->wake_user;
     b->count_max = config->count_max;
     b->reserve_max = config->count_max + config->reserve_count;
-    b->filling = calloc(b->reserve_max, sizeof b->filling[0]);
-    b->draining = calloc(b->reserve_max, sizeof b->draining[0]);
-    TC_ASSERT(b->filling != NULL && b->draining != NULL);
+    b->filling = tc_calloc(b->reserve_max, sizeof b->filling[0]);
+    b->draining = tc_calloc(b->reserve_max, sizeof b->draining[0]);
     pthread_condattr_t attr;
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);

@@ -1,8 +1,6 @@
 #include "daemon/periodic.h"
 
-#include "base/assert.h"
-
-#include <stdlib.h>
+#include "base/alloc.h"
 
 struct daemon_periodic {
     struct daemon_periodic_config config;
@@ -22,8 +20,7 @@ static void *run_task(void *config) {
 
 tc_err daemon_periodic_start(const struct daemon_periodic_config *config,
                              struct daemon_periodic **ret_task) {
-    struct daemon_periodic *t = malloc(sizeof *t);
-    TC_ASSERT(t != NULL);
+    struct daemon_periodic *t = tc_malloc(sizeof *t);
     t->config = *config;
     t->config.stop_token =
         config->stop_token ? stop_token_ref(config->stop_token) : stop_token_new();

@@ -1,8 +1,7 @@
 #include "daemon/pool.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 struct pool_thread {
     struct tc_list link;
@@ -35,8 +34,7 @@ static void *run_thread(void *user) {
 }
 
 tc_err daemon_pool_add_thread(struct daemon_pool *p, void *state) {
-    struct pool_thread *t = malloc(sizeof *t);
-    TC_ASSERT(t != NULL);
+    struct pool_thread *t = tc_malloc(sizeof *t);
     *t = (struct pool_thread){.pool = p, .state = state};
     if (pthread_create(&t->id, NULL, run_thread, t) != 0) {
         free(t);

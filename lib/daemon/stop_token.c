@@ -1,16 +1,14 @@
 #include "daemon/stop_token.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/period.h"
 #include "daemon/queue.h"
 #include "daemon/worker.h"
 
-#include <stdlib.h>
 #include <time.h>
 
 struct stop_token *stop_token_new(void) {
-    struct stop_token *b = calloc(1, sizeof *b);
-    TC_ASSERT(b != NULL);
+    struct stop_token *b = tc_calloc(1, sizeof *b);
     daemon_cond_init(&b->cond);
     pthread_mutex_init(&b->lock, NULL);
     b->refs = 1;

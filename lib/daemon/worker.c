@@ -1,11 +1,11 @@
 #include "daemon/worker.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "env/posix/posix.h"
 
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define TAKEOVER_NS UINT64_C(10000000)
 /* The value of running_job for as long as the helper has to take over. */
@@ -200,8 +200,7 @@ static void destroy_worker(struct daemon_worker *w) {
 }
 
 static struct daemon_worker *create_worker(const struct daemon_worker_config *config) {
-    struct daemon_worker *w = calloc(1, sizeof *w);
-    TC_ASSERT(w != NULL);
+    struct daemon_worker *w = tc_calloc(1, sizeof *w);
     w->config = *config;
     snprintf(w->name, sizeof w->name, "%s", config->name);
     snprintf(w->aside_name, sizeof w->aside_name, "%s",

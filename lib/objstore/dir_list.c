@@ -3,9 +3,8 @@
  * early and later directories can be skipped. */
 #include "objstore/dir.h"
 
+#include "base/array.h"
 #include "base/sort.h"
-
-#include <stdlib.h>
 
 enum {
     DEPTH_MAX = 16,
@@ -48,14 +47,8 @@ static void add_key(struct listing *l, const char *key) {
         return;
     if (l->count == 3 * OBJSTORE_LIST_COUNT_MAX)
         keep_smallest(l);
-    if (l->count == l->cap) {
-        l->cap = l->cap ? l->cap * 2 : 64;
-        l->keys = realloc(l->keys, l->cap * sizeof *l->keys);
-        TC_ASSERT(l->keys != NULL);
-    }
-    l->keys[l->count] = strdup(key);
-    TC_ASSERT(l->keys[l->count] != NULL);
-    l->count++;
+    TC_RESERVE(l->keys, l->cap, l->count + 1, 64);
+    l->keys[l->count++] = tc_strdup(key);
 }
 
 static tc_err walk_directory(struct listing *l, const char *below, int depth);

@@ -1,9 +1,10 @@
 #include "rpc/rpc_private.h"
 
+#include "base/alloc.h"
+
 #include <grpc/byte_buffer.h>
 #include <grpc/byte_buffer_reader.h>
 #include <grpc/slice.h>
-#include <stdlib.h>
 
 struct frames_box {
     struct rpc_frames view;    /* must be first; callers hold a pointer to it */
@@ -34,8 +35,7 @@ static struct tc_slice view_of(const grpc_slice *s) {
 static tc_err decode_frames(grpc_slice bytes, struct rpc_frames **ret_frames) {
     size_t count = 0;
     TC_TRY(rpc__batch_count(view_of(&bytes), &count));
-    struct frames_box *b = malloc(sizeof *b + count * sizeof b->frames[0]);
-    TC_ASSERT(b != NULL);
+    struct frames_box *b = tc_malloc(sizeof *b + count * sizeof b->frames[0]);
     b->bytes = bytes;
     tc_err err = rpc__batch_decode(view_of(&b->bytes), b->frames, count);
     if (err != TC_OK) {
@@ -75,8 +75,7 @@ void rpc__frames_filter(struct rpc_frames *f,
 struct rpc_frames *rpc__frames_view_take(struct rpc_frames *f,
                                          bool (*keep)(void *user, const struct rpc_frame *frame),
                                          void *user) {
-    struct frames_box *b = malloc(sizeof *b + f->count * sizeof b->frames[0]);
-    TC_ASSERT(b != NULL);
+    struct frames_box *b = tc_malloc(sizeof *b + f->count * sizeof b->frames[0]);
     b->refs = 1;
     b->bytes = grpc_empty_slice();
     b->source = f;

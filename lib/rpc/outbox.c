@@ -1,8 +1,9 @@
 #include "rpc/rpc_private.h"
 
+#include "base/alloc.h"
+
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
-#include <stdlib.h>
 
 /* Frames are added to a message until it reaches CHUNK_BYTES_MAX; a larger frame gets its own
  * message. The limit is small enough that heartbeats and other frames never wait long behind a
@@ -13,8 +14,7 @@ enum {
 };
 
 static struct rpc__chunk *chunk_new(struct rpc__outbox *o, size_t need_bytes) {
-    struct rpc__chunk *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct rpc__chunk *c = tc_calloc(1, sizeof *c);
     size_t reserve = o->hint_bytes > need_bytes ? o->hint_bytes : need_bytes;
     tc_buf_reserve(&c->bytes, reserve < CHUNK_BYTES_MIN ? CHUNK_BYTES_MIN : reserve);
     c->seq = ++o->next_seq;

@@ -1,3 +1,4 @@
+#include "base/alloc.h"
 #include "rpc/region.h"
 #include "rpc/server/server_private.h"
 
@@ -100,8 +101,7 @@ static tc_err start_instance(const struct rpc_config *config, const char *region
                              struct rpc **ret_rpc) {
     if (config->thread_count > RPC_THREAD_COUNT_MAX)
         return TC_EINVAL;
-    struct rpc *rpc = calloc(1, sizeof *rpc);
-    TC_ASSERT(rpc != NULL);
+    struct rpc *rpc = tc_calloc(1, sizeof *rpc);
     rpc->log = config->log;
     rpc->log_user = config->log_user;
     rpc->any_cluster = config->any_cluster || region != NULL;

@@ -5,6 +5,7 @@
  * handshake, and each stream has its own channel, whose credentials are created when it opens. The
  * files are therefore checked whenever a connection is made, and no thread watches them.
  */
+#include "base/alloc.h"
 #include "rpc/region.h"
 #include "rpc/rpc_private.h"
 
@@ -12,7 +13,6 @@
 #include <openssl/crypto.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 enum {
@@ -146,8 +146,7 @@ static bool keep_paths(struct rpc__tls *t, const struct rpc_tls *tls) {
     for (size_t i = 0; i < RPC__TLS_FILES; i++) {
         if (!is_set(paths[i]))
             return false;
-        t->paths[i] = strdup(paths[i]);
-        TC_ASSERT(t->paths[i] != NULL);
+        t->paths[i] = tc_strdup(paths[i]);
     }
     return true;
 }

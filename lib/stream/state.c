@@ -1,6 +1,6 @@
 #include "stream/state.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "core/stream/position.h"
@@ -8,7 +8,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     NUMBERS_SKIPPED = 1 << 20, /* more than a month's shards of the largest table */
@@ -121,11 +120,7 @@ bool stream_state_accepts(const struct stream_state *s, const Tercet__Pb__Journa
 
 static void open_shard(struct stream_state *s, const Tercet__Pb__ShardStart *o,
                        uint64_t parent_number, uint64_t parent_group_id) {
-    if (s->count == s->cap) {
-        s->cap = s->cap ? 2 * s->cap : 4;
-        s->shards = realloc(s->shards, s->cap * sizeof *s->shards);
-        TC_ASSERT(s->shards != NULL);
-    }
+    TC_RESERVE(s->shards, s->cap, s->count + 1, 4);
     struct stream_shard *shard = &s->shards[s->count++];
     *shard = (struct stream_shard){.number = o->number,
                                    .start = tc_arena_dup(&s->keys, proto_slice(o->start)),

@@ -1,12 +1,12 @@
 #include "transfer/export.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/prng.h"
 #include "transfer/ion/ion.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     FILE_BYTES = 32 * 1024 * 1024,
@@ -44,8 +44,7 @@ static void copy_string(char *to, size_t cap, const char *from) {
 }
 
 struct transfer_export *transfer_export_new(const struct transfer_export_config *config) {
-    struct transfer_export *e = calloc(1, sizeof *e);
-    TC_ASSERT(e != NULL);
+    struct transfer_export *e = tc_calloc(1, sizeof *e);
     TC_ASSERT((size_t)config->format < sizeof FORMATS / sizeof *FORMATS &&
               FORMATS[config->format].name);
     e->config = *config;

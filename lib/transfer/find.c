@@ -1,5 +1,6 @@
 #include "transfer/find.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/map.h"
@@ -9,7 +10,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define DATA_DIRECTORY "data/"
 
@@ -34,11 +34,7 @@ void transfer_found_deinit(struct transfer_found *f) {
 
 static struct transfer_found_file *add_found_file(struct transfer_found *f, const char *name,
                                                   uint64_t bytes, uint64_t version) {
-    if ((f->count & (f->count - 1)) == 0) {
-        size_t cap = f->count ? f->count * 2 : 1;
-        f->files = realloc(f->files, cap * sizeof *f->files);
-        TC_ASSERT(f->files != NULL);
-    }
+    TC_GROW(f->files, f->count);
     f->files[f->count++] = (struct transfer_found_file){.name_at = f->names.len,
                                                         .bytes = bytes,
                                                         .version = version,

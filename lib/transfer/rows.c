@@ -1,6 +1,6 @@
 #include "transfer/rows.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/name_text.h"
 #include "core/key/key.h"
 #include "transfer/format/ion_source.h"
@@ -10,7 +10,6 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define INVALID "One or more parameter values were invalid: "
 
@@ -36,8 +35,7 @@ struct transfer_rows {
 
 struct transfer_rows *transfer_rows_new(struct transfer_source *from,
                                         const struct transfer_rows_config *config) {
-    struct transfer_rows *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct transfer_rows *r = tc_calloc(1, sizeof *r);
     r->config = *config;
     r->unpacked = transfer_unpack_new(from, config->codec);
     r->why = "";

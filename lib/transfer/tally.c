@@ -1,12 +1,12 @@
 #include "transfer/tally.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "engine/btree/btree.h"
 #include "engine/rowset/block.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     KEYS_MAX = 1 << 18,
@@ -52,13 +52,12 @@ void transfer_checksum_add(struct transfer_checksum *c, struct tc_slice key, str
 }
 
 struct transfer_tally *transfer_tally_new(struct tc_fs *fs, const char *dir, size_t keys_max) {
-    struct transfer_tally *t = calloc(1, sizeof *t);
-    TC_ASSERT(t != NULL && keys_max != 1 && (keys_max & (keys_max - 1)) == 0);
+    struct transfer_tally *t = tc_calloc(1, sizeof *t);
+    TC_ASSERT(keys_max != 1 && (keys_max & (keys_max - 1)) == 0);
     t->fs = fs;
     t->dir = dir;
     t->slot_count = 2 * (keys_max ? keys_max : KEYS_MAX);
-    t->slots = calloc(t->slot_count, sizeof *t->slots);
-    TC_ASSERT(t->slots != NULL);
+    t->slots = tc_calloc(t->slot_count, sizeof *t->slots);
     return t;
 }
 
@@ -110,10 +109,9 @@ static tc_err append_to_scratch_file(const struct transfer_tally *t, struct spil
 static tc_err spill_table(struct transfer_tally *t, struct spill *s) {
     if (s->level == LEVELS)
         return TC_ELIMIT; /* more than keys_max keys share 64 bits of their hash */
-    struct entry(*chunks)[CHUNK] = malloc(FAN * sizeof *chunks);
+    struct entry(*chunks)[CHUNK] = tc_malloc(FAN * sizeof *chunks);
     size_t counts[FAN] = {0};
     tc_err err = TC_OK;
-    TC_ASSERT(chunks != NULL);
     for (size_t i = 0; i < t->slot_count && err == TC_OK; i++) {
         const struct entry *e = &t->slots[i];
         if (e->key.lo == 0)

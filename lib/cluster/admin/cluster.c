@@ -1,5 +1,6 @@
 #include "cluster/admin/cluster.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "cluster/catalog/fan.h"
 #include "cluster/catalog/stores.h"
@@ -10,7 +11,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 enum {
@@ -20,10 +20,9 @@ enum {
 static void add_store(struct cluster *c, struct tc_slice addr) {
     const size_t count = c->storage_count + 1;
     char *text = tc_arena_calloc(&c->addresses, addr.len + 1, 1);
-    c->storage = (const char **)reallocarray((void *)c->storage, count, sizeof *c->storage);
-    c->reports =
-        (Tercet__Pb__NodeInfoReply **)reallocarray((void *)c->reports, count, sizeof(void *));
-    TC_ASSERT(text != NULL && c->storage != NULL && c->reports != NULL);
+    TC_RESIZE(c->storage, count);
+    TC_RESIZE(c->reports, count);
+    TC_ASSERT(text != NULL);
     memcpy(text, addr.data, addr.len);
     c->storage[c->storage_count] = text;
     c->reports[c->storage_count++] = NULL;
@@ -109,10 +108,9 @@ void cluster_choose_scrubber(struct cluster *c) {
 static size_t request_node_info(struct cluster *c, struct tc_slice request) {
     const struct catalog_fan fan = {c->rpc, NODE_INFO_METHOD, request, CLUSTER_DEADLINE_MS,
                                     .window = REPORTS_AT_ONCE};
-    struct catalog_response *responses = calloc(c->storage_count + 1, sizeof *responses);
+    struct catalog_response *responses = tc_calloc(c->storage_count + 1, sizeof *responses);
     const char *rejected_by = NULL;
     size_t responded = 0;
-    TC_ASSERT(responses != NULL);
     discard_reports(c);
     catalog_fan(&fan, c->storage, c->storage_count, responses);
     for (size_t i = 0; i < c->storage_count; i++) {

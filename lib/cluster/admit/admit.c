@@ -1,5 +1,6 @@
 #include "cluster/admit/admit_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdlib.h>
@@ -38,8 +39,7 @@ static struct admit_table *find_table(struct admit *a, const Tercet__Pb__TableDe
     if (t == NULL) {
         if (a->tables.count >= ADMIT_TABLES_MAX)
             return NULL;
-        t = calloc(1, sizeof *t);
-        TC_ASSERT(t != NULL);
+        t = tc_calloc(1, sizeof *t);
         *t = (struct admit_table){.table_id = id, .version = d->version};
         tc_list_init(&t->active);
         for (int k = 0; k < 2; k++) {

@@ -1,12 +1,11 @@
 /* Requests throughput shares from the gac node that owns each table, or computes them locally if no
  * gac is configured. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "cluster/admit/admit_private.h"
 #include "proto/common.pb-c.h"
 #include "proto/gac.pb-c.h"
-
-#include <stdlib.h>
 
 enum {
     RESPONSE_TIMEOUT_MS = 300,
@@ -113,8 +112,7 @@ static size_t pick_gac_node(const struct admit *a, uint64_t table_id) {
 /* Return the request for this node, creating it if necessary. */
 static struct ask *request_for_node(struct admit *a, struct ask **asks, size_t node) {
     if (asks[node] == NULL) {
-        asks[node] = calloc(1, sizeof *asks[node]);
-        TC_ASSERT(asks[node] != NULL);
+        asks[node] = tc_calloc(1, sizeof *asks[node]);
         asks[node]->admit = a;
     }
     return asks[node];

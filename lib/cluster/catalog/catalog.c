@@ -1,10 +1,10 @@
 /* Builds the requests that read and write system records, and decodes the responses. */
 #include "cluster/catalog/catalog_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "proto/bytes.h"
 
-#include <stdlib.h>
 #include <sys/random.h>
 
 tc_err catalog_init(struct catalog *s, struct rpc *rpc, const char *const *addrs,
@@ -12,9 +12,8 @@ tc_err catalog_init(struct catalog *s, struct rpc *rpc, const char *const *addrs
     *s = (struct catalog){.rpc = rpc, .addr_count = addr_count, .epoch = 1};
     if (addr_count == 0)
         return TC_EINVAL;
-    const char **copy = (const char **)calloc(addr_count, sizeof *copy);
-    s->peers = (struct rpc_peer **)calloc(addr_count, sizeof(struct rpc_peer *));
-    TC_ASSERT(copy != NULL && s->peers != NULL);
+    const char **copy = tc_calloc(addr_count, sizeof *copy);
+    s->peers = tc_calloc(addr_count, sizeof(struct rpc_peer *));
     memcpy((void *)copy, (const void *)addrs, addr_count * sizeof *addrs);
     s->addrs = copy;
     return TC_OK;

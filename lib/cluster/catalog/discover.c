@@ -1,9 +1,7 @@
 /* Maintains a catalog's own list of storage nodes. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cluster/catalog/stores.h"
 #include "env/posix/posix.h"
-
-#include <stdlib.h>
 
 /* An empty list leaves the previous addresses in effect. */
 static void follow_stores(struct catalog *s) {
@@ -11,8 +9,7 @@ static void follow_stores(struct catalog *s) {
 }
 
 void catalog_open(struct catalog *s, struct rpc *rpc, const char *const *seeds, size_t seed_count) {
-    *s = (struct catalog){.rpc = rpc, .epoch = 1, .stores = malloc(sizeof *s->stores)};
-    TC_ASSERT(s->stores != NULL);
+    *s = (struct catalog){.rpc = rpc, .epoch = 1, .stores = tc_malloc(sizeof *s->stores)};
     catalog_stores_init(s->stores, rpc, seeds, seed_count);
     follow_stores(s);
 }

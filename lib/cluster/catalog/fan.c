@@ -1,9 +1,8 @@
 #include "cluster/catalog/fan.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 struct calls {
     pthread_mutex_t lock;
@@ -40,8 +39,7 @@ static void take_turn(struct calls *calls, size_t window) {
 void catalog_fan(const struct catalog_fan *fan, const char *const *addrs, size_t count,
                  struct catalog_response *ret_responses) {
     struct calls calls = {.lock = PTHREAD_MUTEX_INITIALIZER, .responded = PTHREAD_COND_INITIALIZER};
-    struct call *each = calloc(count + 1, sizeof *each);
-    TC_ASSERT(each != NULL);
+    struct call *each = tc_calloc(count + 1, sizeof *each);
     for (size_t i = 0; i < count; i++) {
         if (addrs[i] == NULL)
             continue;

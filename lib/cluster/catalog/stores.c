@@ -1,13 +1,11 @@
 #include "cluster/catalog/stores.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
 #include "proto/storage.pb-c.h"
 #include "rpc/target.h"
-
-#include <stdlib.h>
 
 static const uint8_t unknown_store_id[ADDRBOOK_UUID_BYTES];
 
@@ -28,8 +26,7 @@ struct list {
 };
 
 static struct list new_list(size_t capacity) {
-    struct list l = {.at = calloc(capacity + 1, sizeof *l.at)};
-    TC_ASSERT(l.at != NULL);
+    struct list l = {.at = tc_calloc(capacity + 1, sizeof *l.at)};
     return l;
 }
 
@@ -51,8 +48,7 @@ static const char *keep_string(struct catalog_stores *s, const char *text) {
     char *kept = tc_map_get(&s->strings, tc_slice_str(text));
     if (kept)
         return kept;
-    kept = strdup(text);
-    TC_ASSERT(kept != NULL);
+    kept = tc_strdup(text);
     (void)tc_map_put(&s->strings, tc_slice_str(text), kept);
     return kept;
 }
@@ -89,9 +85,8 @@ static bool adopt_list(struct catalog_stores *s, struct list *l) {
     if (changed) {
         free(s->at);
         free((void *)s->addrs);
-        s->at = calloc(l->count + 1, sizeof *s->at);
-        s->addrs = (const char **)calloc(l->count + 1, sizeof *s->addrs);
-        TC_ASSERT(s->at != NULL && s->addrs != NULL);
+        s->at = tc_calloc(l->count + 1, sizeof *s->at);
+        s->addrs = tc_calloc(l->count + 1, sizeof *s->addrs);
     }
     mark_seeds(s, l);
     s->count = l->count;
@@ -110,8 +105,7 @@ void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *
     *s = (struct catalog_stores){.rpc = rpc,
                                  .seeds = seeds,
                                  .seed_count = seed_count,
-                                 .seed_ids = calloc(seed_count + 1, sizeof *s->seed_ids)};
-    TC_ASSERT(s->seed_ids != NULL);
+                                 .seed_ids = tc_calloc(seed_count + 1, sizeof *s->seed_ids)};
     for (size_t i = 0; i < seed_count; i++)
         add_store(s, &l, unknown_store_id, seeds[i]);
     (void)adopt_list(s, &l);

@@ -2,9 +2,8 @@
  * because every client request adds a lookup. */
 #include "cluster/route/route_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 enum {
     REQUEST_LOOKUPS = 1 << 3 | 2, /* tags of LookupRequest and Lookup: field number and wire type */
@@ -16,8 +15,7 @@ enum {
 };
 
 struct route_batch *route__batch_new(struct route *r) {
-    struct route_batch *b = calloc(1, sizeof *b);
-    TC_ASSERT(b != NULL);
+    struct route_batch *b = tc_calloc(1, sizeof *b);
     b->route = r;
     return b;
 }

@@ -1,10 +1,8 @@
 #include "cluster/route/route_private.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "core/key/key.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 void route_table_unref(struct route_table *t) {
     if (t == NULL || __atomic_sub_fetch(&t->refs, 1, __ATOMIC_ACQ_REL) > 0)
@@ -55,8 +53,7 @@ struct route_table *route__table_put(struct route *r, Tercet__Pb__TableDescripto
         __atomic_add_fetch(&known->refs, 1, __ATOMIC_RELAXED);
         return known;
     }
-    struct route_table *t = calloc(1, sizeof *t);
-    TC_ASSERT(t != NULL);
+    struct route_table *t = tc_calloc(1, sizeof *t);
     *t = (struct route_table){.refs = 1, .descriptor = d, .refreshed_ns = daemon_now_ns()};
     if (known == NULL && r->tables.count >= ROUTE_TABLES_MAX)
         return t; /* the cache is full: return the table without caching it */
@@ -135,8 +132,7 @@ static struct route__partitions *get_or_create_partition_list(struct route *r, u
     struct route__partitions *list = tc_map_get(&r->partitions, tc_map_u64_key(&table_id));
     if (list)
         return list;
-    list = calloc(1, sizeof *list);
-    TC_ASSERT(list != NULL);
+    list = tc_calloc(1, sizeof *list);
     tc_map_put(&r->partitions, tc_map_u64_key(&table_id), list);
     return list;
 }
@@ -144,11 +140,7 @@ static struct route__partitions *get_or_create_partition_list(struct route *r, u
 /* Put `p` in the place of the partitions from `first` up to `end`. */
 static void replace_partitions(struct route__partitions *list, size_t first, size_t end,
                                struct route_partition *p) {
-    if (list->count == list->cap) {
-        list->cap = list->cap ? list->cap * 2 : 4;
-        list->at = realloc(list->at, list->cap * sizeof(struct route_partition *));
-        TC_ASSERT(list->at != NULL);
-    }
+    TC_RESERVE(list->at, list->cap, list->count + 1, 4);
     for (size_t i = first; i < end; i++)
         route__partition_unref(list->at[i]);
     memmove(&list->at[first + 1], &list->at[end],
@@ -170,8 +162,7 @@ void route__partition_put(struct route *r, Tercet__Pb__Partition *pb) {
             tercet__pb__partition__free_unpacked(pb, NULL);
             return;
         }
-    struct route_partition *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct route_partition *p = tc_calloc(1, sizeof *p);
     *p = (struct route_partition){.refs = 1, .pb = pb};
     replace_partitions(list, first, end, p);
     r->partition_count = r->partition_count - before + list->count;

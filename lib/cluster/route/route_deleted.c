@@ -2,12 +2,10 @@
  * records by name, so all of them are read. At most one such search runs at a time. */
 #include "cluster/route/route_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/reader.h"
 #include "core/item/item.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 #define PAGE_TIMEOUT_NS UINT64_C(5000000000)
 #define SEARCH_PAUSE_NS UINT64_C(5000000000) /* after a search that confirmed nothing */
@@ -86,8 +84,7 @@ static void read_page(struct search *s) {
 }
 
 static void begin_search(struct route *r, uint64_t table_id) {
-    struct search *s = malloc(sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct search *s = tc_malloc(sizeof *s);
     *s = (struct search){.route = r, .table_id = table_id};
     system_kind_range(SYSTEM_KIND_TABLE, &s->start, &s->end);
     read_page(s);

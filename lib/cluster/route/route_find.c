@@ -1,12 +1,10 @@
 #include "cluster/route/route_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cluster/route/route_trace_private.h"
 #include "core/item/item.h"
 #include "schema/members.h"
 #include "schema/policy.h"
-
-#include <stdlib.h>
 
 static void finish_find(struct route *r, struct route_find *f, tc_err err,
                         struct route_table *table) {
@@ -133,8 +131,7 @@ static void on_system_group_response(struct route_call *c, tc_err err,
 
 /* Read the table from group 1, because a client can learn of its new table before memds does. */
 static void read_from_system_group(struct route *r, struct route_find *f) {
-    struct route_call *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct route_call *c = tc_calloc(1, sizeof *c);
     f->call = c;
     f->confirming = true;
     system_key(&f->scratch, SYSTEM_KIND_TABLE, f->name);

@@ -1,8 +1,6 @@
 #include "cluster/route/route_private.h"
 
-#include "base/assert.h"
-
-#include <stdlib.h>
+#include "base/alloc.h"
 
 /* Retire the stream of one node that has long been idle and disconnected. Requires peers_lock. */
 static void retire_idle_peer(struct route *r, uint64_t now_ns) {
@@ -25,8 +23,7 @@ static struct route__peer *open_peer(struct route *r, const char *addr, uint64_t
         retire_idle_peer(r, now_ns);
     if (r->peers.count >= ROUTE__PEERS_MAX || rpc_peer_open(r->config.rpc, &config, &peer) != TC_OK)
         return NULL;
-    struct route__peer *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct route__peer *p = tc_calloc(1, sizeof *p);
     p->peer = peer;
     (void)tc_map_put(&r->peers, tc_slice_str(addr), p);
     return p;

@@ -2,13 +2,11 @@
 #include "cluster/route/route_private.h"
 #include "cluster/route/route_trace_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
-#include <stdlib.h>
-
 static void post_timer(struct route *r, struct route__due due) {
-    struct route__due *d = malloc(sizeof *d);
-    TC_ASSERT(d != NULL);
+    struct route__due *d = tc_malloc(sizeof *d);
     *d = due;
     /* Cannot fail: the mailbox has room for the maximum number of requests in flight. */
     tc_err err = daemon_worker_post_reserved(r->retry, d);

@@ -3,9 +3,7 @@
  * and at most one check per table is in flight. */
 #include "cluster/route/route_private.h"
 
-#include "base/assert.h"
-
-#include <stdlib.h>
+#include "base/alloc.h"
 
 #define CHECK_TIMEOUT_NS UINT64_C(5000000000)
 
@@ -43,8 +41,7 @@ static bool begin_existence_check(struct route *r, struct tc_slice name) {
 void route__check_table_exists(struct route *r, struct tc_slice name) {
     if (!begin_existence_check(r, name))
         return;
-    struct existence_check *d = calloc(1, sizeof *d + name.len);
-    TC_ASSERT(d != NULL);
+    struct existence_check *d = tc_calloc(1, sizeof *d + name.len);
     memcpy(d->name, name.data, name.len);
     d->route = r;
     d->find = (struct route_find){.name = tc_slice(d->name, name.len),

@@ -1,17 +1,15 @@
 #include "cluster/status/status.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "cluster/status/samples.h"
 #include "daemon/kinds.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
                 const char *format, ...) {
-    s->findings = realloc(s->findings, (s->finding_count + 1) * sizeof s->findings[0]);
-    TC_ASSERT(s->findings != NULL);
+    TC_RESIZE(s->findings, s->finding_count + 1);
     size_t at = is_problem ? status_problem_count(s) : s->finding_count;
     struct status_finding *f = &s->findings[at];
     memmove(f + 1, f, (s->finding_count++ - at) * sizeof *f);
@@ -26,8 +24,7 @@ void status_add(struct status *s, bool is_problem, const struct status_advice *a
 }
 
 struct status_daemon *status_add_daemon(struct status *s) {
-    s->daemons = reallocarray(s->daemons, s->daemon_count + 1, sizeof *s->daemons);
-    TC_ASSERT(s->daemons != NULL);
+    TC_RESIZE(s->daemons, s->daemon_count + 1);
     s->daemons[s->daemon_count] = (struct status_daemon){.err = TC_OK};
     return &s->daemons[s->daemon_count++];
 }

@@ -1,6 +1,6 @@
 #include "cluster/status/status.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cluster/catalog/fan.h"
 #include "cluster/status/listing.h"
 #include "cluster/status/region_health.h"
@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* ---- which daemons there should be */
 
@@ -67,8 +66,7 @@ static tc_err read_listing(const char *path, char *ret_text, struct tc_buf *ret_
 }
 
 tc_err status_expect_listed(struct status *s, const char *path, struct tc_buf *ret_why) {
-    char *text = calloc(LISTING_BYTES_MAX + 1, 1);
-    TC_ASSERT(text != NULL);
+    char *text = tc_calloc(LISTING_BYTES_MAX + 1, 1);
     tc_err err = read_listing(path, text, ret_why);
     const char *rest = text;
     for (struct listing_entry e; err == TC_OK && listing_next(&rest, &e);) {
@@ -93,9 +91,8 @@ void status_expect_store(struct status *s, const char *address) {
 /* Send the requests concurrently, so that unreachable machines do not each cost a deadline. */
 static void request_health(struct rpc *rpc, struct status *s, uint32_t deadline_ms) {
     const struct catalog_fan fan = {rpc, DAEMON_HEALTH_METHOD, .deadline_ms = deadline_ms};
-    const char **addrs = (const char **)calloc(s->daemon_count + 1, sizeof *addrs);
-    struct catalog_response *responses = calloc(s->daemon_count + 1, sizeof *responses);
-    TC_ASSERT(addrs != NULL && responses != NULL);
+    const char **addrs = tc_calloc(s->daemon_count + 1, sizeof *addrs);
+    struct catalog_response *responses = tc_calloc(s->daemon_count + 1, sizeof *responses);
     for (size_t i = 0; i < s->daemon_count; i++)
         addrs[i] = s->daemons[i].err == TC_OK ? s->daemons[i].address : NULL;
     catalog_fan(&fan, addrs, s->daemon_count, responses);

@@ -1,5 +1,6 @@
 #include "cluster/status/roster.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "cluster/admin/clock.h"
@@ -9,7 +10,6 @@
 #include "proto/arena.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 /* No daemon has this method, so the RPC layer of every release responds with TC_EUNSUPPORTED. */
 #define PING_METHOD "/tercet.Daemon/Ping"
@@ -50,8 +50,7 @@ static void lists_deinit(struct lists *l) {
 }
 
 struct roster *roster_new(const struct roster_config *config) {
-    struct roster *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct roster *r = tc_calloc(1, sizeof *r);
     r->config = *config;
     catalog_stores_init(&r->discovery, config->rpc, config->storage, config->storage_count);
     pthread_mutex_init(&r->lock, NULL);

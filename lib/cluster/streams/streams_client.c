@@ -1,6 +1,6 @@
 #include "cluster/streams/streams_client.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "cluster/streams/streams_targets.h"
 #include "daemon/worker.h"
@@ -8,7 +8,6 @@
 #include "telemetry/tracing/tracing.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 #define MS_NS            UINT64_C(1000000)
 #define WARN_INTERVAL_NS (10000 * MS_NS)
@@ -39,8 +38,7 @@ tc_err streams_client_new(const struct streams_client_config *config,
                           struct streams_client **ret_client) {
     struct streams_targets *targets = NULL;
     TC_TRY(streams_targets_new(config->daemons, config->log, &targets));
-    struct streams_client *client = calloc(1, sizeof *client);
-    TC_ASSERT(client != NULL);
+    struct streams_client *client = tc_calloc(1, sizeof *client);
     client->config = *config;
     client->targets = targets;
     pthread_mutex_init(&client->lock, NULL);
@@ -170,8 +168,7 @@ void streams_client_call(struct streams_client *client, const struct streams_cal
             call->done(call->user, TC_EUNAVAILABLE, TC_SLICE_EMPTY);
         return;
     }
-    struct pending *p = malloc(sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct pending *p = tc_malloc(sizeof *p);
     *p = (struct pending){.client = client, .call = *call, .err = TC_ETIMEOUT};
     proto_append(&p->request, call->request);
     p->message_bytes = p->request.len;

@@ -1,5 +1,6 @@
 #include "cluster/streams/streams_targets.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "daemon/discovery.h"
@@ -7,7 +8,6 @@
 
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define RESOLVE_INTERVAL_NS UINT64_C(1000000000)
 
@@ -57,8 +57,7 @@ static uint64_t resolve_names(void *user, void **entries, size_t count, uint64_t
 
 tc_err streams_targets_new(const struct daemon_addrs *entries, struct daemon_log *log,
                            struct streams_targets **ret_targets) {
-    struct streams_targets *t = calloc(1, sizeof *t + entries->count * sizeof t->lookups[0]);
-    TC_ASSERT(t != NULL);
+    struct streams_targets *t = tc_calloc(1, sizeof *t + entries->count * sizeof t->lookups[0]);
     t->entries = entries;
     t->log = log;
     pthread_mutex_init(&t->lock, NULL);

@@ -1,6 +1,6 @@
 #include "daemon/archive/archive.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "daemon/periodic.h"
 #include "daemon/worker.h"
 #include "objstore/encrypted/manage.h"
@@ -111,8 +111,7 @@ tc_err daemon_archive_watch(struct daemon_archive *a, struct daemon_log *log,
                             enum daemon_archive_duty duty) {
     if (a->url[0] == 0)
         return TC_OK;
-    struct daemon_archive_watcher *w = a->watcher = calloc(1, sizeof *w);
-    TC_ASSERT(w != NULL);
+    struct daemon_archive_watcher *w = a->watcher = tc_calloc(1, sizeof *w);
     w->log = log;
     w->repair_ns = duty == DAEMON_ARCHIVE_REPAIRS_RING ? 0 : UINT64_MAX;
     w->archive = a;

@@ -1,10 +1,8 @@
 /* On SIGHUP the options are parsed again from all their sources. Those that can change at run time
  * are applied, and the other changes are reported. */
 #include "daemon/config/reload.h"
-#include "base/assert.h"
+#include "base/array.h"
 #include "daemon/config/options_private.h"
-
-#include <stdlib.h>
 
 static size_t field_bytes(enum daemon_option_type type) {
     switch (type) {
@@ -30,9 +28,7 @@ static void *values_new(const struct daemon_option_table *table) {
         size_t end = table->rows[i].offset + field_bytes(table->rows[i].type);
         bytes = end > bytes ? end : bytes;
     }
-    void *values = calloc(1, bytes);
-    TC_ASSERT(values != NULL);
-    return values;
+    return tc_calloc(1, bytes);
 }
 
 static bool same_addrs(const struct daemon_addrs *a, const struct daemon_addrs *b) {
@@ -90,11 +86,9 @@ static void apply_group(struct daemon_options *o, const struct daemon_options *f
 
 /* Keep the old strings as well as the new ones, because other code may still point to them. */
 static void keep_owned(struct daemon_options *o, struct daemon_options *fresh) {
-    char **owned = realloc(o->owned, (o->owned_count + fresh->owned_count + 1) * sizeof owned[0]);
-    TC_ASSERT(owned != NULL);
+    TC_RESIZE(o->owned, o->owned_count + fresh->owned_count + 1);
     for (size_t i = 0; i < fresh->owned_count; i++)
-        owned[o->owned_count++] = fresh->owned[i];
-    o->owned = owned;
+        o->owned[o->owned_count++] = fresh->owned[i];
     fresh->owned_count = 0;
 }
 

@@ -1,11 +1,11 @@
 #include "daemon/config/options_private.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "daemon/discovery.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <strings.h>
 
 static void *field_address(struct daemon__found f) {
@@ -38,12 +38,10 @@ void daemon__option_clear(struct daemon__found f) {
 }
 
 static char *keep_copy(struct daemon_options *o, const char *text, size_t len) {
-    char **owned = realloc(o->owned, (o->owned_count + 1) * sizeof owned[0]);
-    char *copy = malloc(len + 1);
-    TC_ASSERT(owned != NULL && copy != NULL);
+    char *copy = tc_malloc(len + 1);
     memcpy(copy, text, len);
     copy[len] = '\0';
-    o->owned = owned;
+    TC_RESIZE(o->owned, o->owned_count + 1);
     o->owned[o->owned_count++] = copy;
     return copy;
 }

@@ -1,5 +1,6 @@
 /* Recovery keys: RSA-OAEP with SHA-256. Wrapping needs only the public key, so the private key can
  * stay offline. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "daemon/key_providers/rootkey_private.h"
 
@@ -7,7 +8,6 @@
 #include <openssl/err.h>
 #include <openssl/rsa.h>
 #include <openssl/x509.h>
-#include <stdlib.h>
 
 enum {
     MODULUS_BITS_MIN = 2048,
@@ -94,10 +94,10 @@ static bool is_private(EVP_PKEY *rsa) {
 }
 
 static struct crypto_root_key *new_key(EVP_PKEY *rsa) {
-    struct recovery_key *k = malloc(sizeof *k);
+    struct recovery_key *k = tc_malloc(sizeof *k);
     uint8_t *public_key = NULL;
     int len = i2d_PUBKEY(rsa, &public_key);
-    TC_ASSERT(k != NULL && len > 0);
+    TC_ASSERT(len > 0);
     *k = (struct recovery_key){.base = {.is_recovery = true,
                                         .wrap = wrap,
                                         .unwrap = is_private(rsa) ? unwrap : NULL,

@@ -1,11 +1,11 @@
 #include "daemon/key_providers/service.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "core/json/json_view.h"
 #include "objstore/http_call.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 struct service_key {
     struct crypto_root_key base;
@@ -17,8 +17,7 @@ static void free_key(struct crypto_root_key *k) {
 }
 
 struct crypto_root_key *rootkey__service_new(const struct rootkey_url *url) {
-    struct service_key *k = malloc(sizeof *k);
-    TC_ASSERT(k != NULL);
+    struct service_key *k = tc_malloc(sizeof *k);
     *k = (struct service_key){.base.free = free_key, .url = *url};
     return &k->base;
 }

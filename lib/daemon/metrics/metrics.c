@@ -1,28 +1,22 @@
 #include "daemon/metrics/metrics_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 enum {
     KEY_BYTES_MAX = DAEMON_LABELS_MAX * (DAEMON_LABEL_BYTES_MAX + 1)
 };
 
 struct daemon_metrics *daemon_metrics_new(void) {
-    struct daemon_metrics *m = calloc(1, sizeof *m);
-    TC_ASSERT(m != NULL);
-    return m;
+    return tc_calloc(1, sizeof(struct daemon_metrics));
 }
 
 static struct daemon_metric *series_new(struct daemon_family *f) {
-    struct daemon_metric *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct daemon_metric *s = tc_calloc(1, sizeof *s);
     s->row = f->row;
     s->family = f;
-    if (f->row->kind == DAEMON_METRIC_HISTOGRAM) {
-        s->buckets = calloc(DAEMON_HISTOGRAM_BUCKETS, sizeof s->buckets[0]);
-        TC_ASSERT(s->buckets != NULL);
-    }
+    if (f->row->kind == DAEMON_METRIC_HISTOGRAM)
+        s->buckets = tc_calloc(DAEMON_HISTOGRAM_BUCKETS, sizeof s->buckets[0]);
     return s;
 }
 
@@ -36,8 +30,7 @@ static size_t label_count(const char *labels) {
 }
 
 static struct daemon_family *family_new(const char *module, const struct daemon_metric_row *row) {
-    struct daemon_family *f = calloc(1, sizeof *f);
-    TC_ASSERT(f != NULL);
+    struct daemon_family *f = tc_calloc(1, sizeof *f);
     f->row = row;
     f->module = module;
     f->label_count = label_count(row->labels);
@@ -81,15 +74,6 @@ void daemon_metrics_free(struct daemon_metrics *m) {
     free(m);
 }
 
-static char *label_dup(const char *text) {
-    size_t len = strnlen(text, DAEMON_LABEL_BYTES_MAX);
-    char *copy = malloc(len + 1);
-    TC_ASSERT(copy != NULL);
-    memcpy(copy, text, len);
-    copy[len] = '\0';
-    return copy;
-}
-
 /* The key is both values separated by a NUL, so that different pairs never share a key. */
 static struct tc_slice make_key(const struct daemon_family *f, const char *first,
                                 const char *second, char key[KEY_BYTES_MAX]) {
@@ -131,8 +115,8 @@ static struct daemon_metric *find_or_add(struct daemon_family *f, const char *fi
     if (s || (f->series_count >= count_max && !drop_idle(f)))
         return s;
     s = series_new(f);
-    s->labels[0] = label_dup(first);
-    s->labels[1] = f->label_count > 1 ? label_dup(second) : NULL;
+    s->labels[0] = tc_strndup(first, DAEMON_LABEL_BYTES_MAX);
+    s->labels[1] = f->label_count > 1 ? tc_strndup(second, DAEMON_LABEL_BYTES_MAX) : NULL;
     s->next = f->first;
     f->first = s;
     f->series_count++;

@@ -1,11 +1,11 @@
 #include "daemon/rpc/peers.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "daemon/discovery.h"
 #include "daemon/worker.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 struct lookup {
     struct daemon_discovered found; /* result of the last successful lookup */
@@ -93,16 +93,14 @@ static uint64_t refresh_addresses(void *user, void **entries, size_t count, uint
 static tc_err start_lookups(struct daemon_peers *p) {
     const struct daemon_worker_config work = {
         .name = "discovery", .count_max = 1, .run = refresh_addresses, .user = p};
-    p->lookups = calloc(p->entries.count, sizeof p->lookups[0]);
-    TC_ASSERT(p->lookups != NULL);
+    p->lookups = tc_calloc(p->entries.count, sizeof p->lookups[0]);
     pthread_mutex_init(&p->lock, NULL);
     return daemon_worker_start(&work, &p->worker);
 }
 
 tc_err daemon_peers_open(const struct daemon_peers_config *config,
                          struct daemon_peers **ret_peers) {
-    struct daemon_peers *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct daemon_peers *p = tc_calloc(1, sizeof *p);
     p->config = *config;
     p->config.interval_ms = config->interval_ms ? config->interval_ms : 1000;
     p->entries = *config->entries;

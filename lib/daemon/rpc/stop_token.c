@@ -1,9 +1,7 @@
 #include "daemon/rpc/stop_token.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "rpc/unary.h"
-
-#include <stdlib.h>
 
 /* One call. The waiter or the callback frees it, whichever finishes last. */
 struct call {
@@ -35,8 +33,7 @@ static void on_call_response(void *user, const struct rpc_reply *reply) {
 }
 
 static struct call *call_new(struct stop_token *b) {
-    struct call *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct call *c = tc_calloc(1, sizeof *c);
     c->stop_token = stop_token_ref(b);
     return c;
 }

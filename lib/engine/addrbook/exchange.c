@@ -1,9 +1,7 @@
 #include "engine/addrbook/exchange.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 #define S_NS UINT64_C(1000000000)
 
@@ -18,9 +16,8 @@ static void fill_store_address(const struct addrbook_place *p, Tercet__Pb__Store
 void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out) {
     size_t count = addrbook_count(b);
     Tercet__Pb__AddressBook book = TERCET__PB__ADDRESS_BOOK__INIT;
-    Tercet__Pb__StoreAddress *stores = calloc(count + 1, sizeof *stores);
-    book.stores = calloc(count + 1, sizeof(Tercet__Pb__StoreAddress *));
-    TC_ASSERT(stores != NULL && book.stores != NULL);
+    Tercet__Pb__StoreAddress *stores = tc_calloc(count + 1, sizeof *stores);
+    book.stores = tc_calloc(count + 1, sizeof(Tercet__Pb__StoreAddress *));
     for (size_t i = 0; i < count; i++) {
         const struct addrbook_entry *e = addrbook_at(b, i);
         fill_store_address(&e->place, &stores[i]);

@@ -1,10 +1,10 @@
 #include "engine/archive/manifest.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 void archive_manifest_deinit(struct archive_manifest *m) {
     tc_buf_deinit(&m->table);
@@ -65,11 +65,7 @@ tc_err archive_manifest_add_segment(struct archive_manifest *m,
         return TC_ESTALE;
     if (m->segment_count == ARCHIVE_SEGMENTS_MAX)
         return TC_ELIMIT;
-    if (m->segment_count == m->segment_cap) {
-        m->segment_cap = m->segment_cap ? m->segment_cap * 2 : 16;
-        m->segments = realloc(m->segments, m->segment_cap * sizeof *m->segments);
-        TC_ASSERT(m->segments != NULL);
-    }
+    TC_RESERVE(m->segments, m->segment_cap, m->segment_count + 1, 16);
     m->segments[m->segment_count++] = *s;
     return TC_OK;
 }
@@ -80,8 +76,7 @@ tc_err archive_manifest_add_gap(struct archive_manifest *m, uint64_t last, uint6
     TC_ASSERT(gap.first <= gap.last);
     if (m->cut_count == ARCHIVE_CUTS_MAX)
         return TC_ELIMIT;
-    m->cuts = realloc(m->cuts, (m->cut_count + 1) * sizeof *m->cuts);
-    TC_ASSERT(m->cuts != NULL);
+    TC_RESIZE(m->cuts, m->cut_count + 1);
     m->cuts[m->cut_count++] = gap;
     return TC_OK;
 }
@@ -117,11 +112,7 @@ tc_err archive_manifest_add_snapshot(struct archive_manifest *m,
         return TC_ESTALE;
     if (m->snapshot_count == ARCHIVE_SNAPSHOTS_MAX)
         return TC_ELIMIT;
-    if (m->snapshot_count == m->snapshot_cap) {
-        m->snapshot_cap = m->snapshot_cap ? m->snapshot_cap * 2 : 16;
-        m->snapshots = realloc(m->snapshots, m->snapshot_cap * sizeof *m->snapshots);
-        TC_ASSERT(m->snapshots != NULL);
-    }
+    TC_RESERVE(m->snapshots, m->snapshot_cap, m->snapshot_count + 1, 16);
     m->snapshots[m->snapshot_count++] = *s;
     return TC_OK;
 }

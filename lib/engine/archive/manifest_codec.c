@@ -1,10 +1,9 @@
 /* Encodes and decodes every format version of the manifest object. */
 #include "engine/archive/manifest_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "engine/archive/pack.h"
-
-#include <stdlib.h>
 
 #define MANIFEST_MAGIC 0x314e414d43524554u
 #define FOOTER_MAGIC   0x434d414eu
@@ -133,8 +132,7 @@ static tc_err decode_runs(struct tc_reader *r, enum manifest_list_id list, const
         return TC_ECORRUPT;
     if (n->runs[list] == 0)
         return TC_OK;
-    runs->at = calloc(n->runs[list], sizeof *runs->at);
-    TC_ASSERT(runs->at != NULL);
+    runs->at = tc_calloc(n->runs[list], sizeof *runs->at);
     while (runs->count < n->runs[list]) {
         struct archive_run *run = &runs->at[runs->count++];
         run->version = tc_reader_u64(r);

@@ -1,10 +1,9 @@
 /* Uniform access to a manifest's four lists, in memory and in encoded form. */
 #include "engine/archive/manifest_private.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/hash.h"
-
-#include <stdlib.h>
 
 static const struct manifest_list_kind KINDS[ARCHIVE_LISTS] = {
     [MANIFEST_CUTS] = {sizeof(struct archive_cut), 32, ARCHIVE_CUTS_MAX, 1 << 12, 128},
@@ -32,39 +31,26 @@ const void *manifest__entry(const struct archive_manifest *m, enum manifest_list
     return (const uint8_t *)arrays[list] + at * KINDS[list].struct_bytes;
 }
 
-static void *resize_list(void *array, size_t count, enum manifest_list_id list) {
-    void *more = realloc(array, count * KINDS[list].struct_bytes);
-    TC_ASSERT(more != NULL);
-    return more;
-}
-
-static void *reserve_list(void *array, size_t *cap, size_t count, enum manifest_list_id list) {
-    if (count <= *cap)
-        return array;
-    *cap = count > *cap * 2 ? count : *cap * 2;
-    return resize_list(array, *cap, list);
-}
-
 void *manifest__extend(struct archive_manifest *m, enum manifest_list_id list, size_t count) {
     size_t from = manifest__count(m, list), total = from + count;
     TC_ASSERT(count > 0);
     switch (list) {
     case MANIFEST_CUTS:
-        m->cuts = resize_list(m->cuts, total, list);
+        TC_RESIZE(m->cuts, total);
         m->cut_count = total;
         return m->cuts + from;
     case MANIFEST_GARBAGE:
-        m->wastes = resize_list(m->wastes, total, list);
+        TC_RESIZE(m->wastes, total);
         m->waste_count = total;
         return m->wastes + from;
     case MANIFEST_SEGMENTS:
-        m->segments = reserve_list(m->segments, &m->segment_cap, total, list);
+        TC_RESERVE(m->segments, m->segment_cap, total, 1);
         m->segment_count = total;
         return m->segments + from;
     case MANIFEST_SNAPSHOTS:
         break;
     }
-    m->snapshots = reserve_list(m->snapshots, &m->snapshot_cap, total, list);
+    TC_RESERVE(m->snapshots, m->snapshot_cap, total, 1);
     m->snapshot_count = total;
     return m->snapshots + from;
 }

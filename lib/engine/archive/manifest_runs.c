@@ -1,6 +1,7 @@
 /* Stores and reads the sealed runs of a manifest's lists, and finds them in a changed list. */
 #include "engine/archive/manifest_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/map.h"
@@ -8,7 +9,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define RUN_MAGIC  0x314e555243524554u
 #define RUN_FOOTER 0x4352554eu
@@ -66,11 +66,10 @@ tc_err manifest__decode_run(struct tc_slice object, enum manifest_list_id list,
 struct manifest_match *manifest__match(const struct archive_manifest *m, enum manifest_list_id list,
                                        size_t *ret_count) {
     const struct archive_runs *runs = &m->runs[list];
-    struct manifest_match *found = calloc(runs->count + 1, sizeof *found);
+    struct manifest_match *found = tc_calloc(runs->count + 1, sizeof *found);
     struct tc_map by_first = {0};
     struct tc_buf scratch = {0};
     size_t total = manifest__count(m, list);
-    TC_ASSERT(found != NULL);
     for (size_t i = 0; i < runs->count; i++)
         (void)tc_map_put(&by_first, tc_map_u64_key(&runs->at[i].first_hash), &runs->at[i]);
     *ret_count = 0;

@@ -6,9 +6,8 @@
  * archiver's writes stay small and a reader needs few requests. */
 #include "engine/archive/manifest_private.h"
 
+#include "base/array.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 enum {
     SHORT_BELOW = MANIFEST_RUN_ENTRIES_MAX / 2, /* shorter runs may be merged */
@@ -32,11 +31,7 @@ struct sealing {
 };
 
 static void add_run(struct sealing *s, const struct archive_run *run) {
-    if (s->runs->count == s->cap) {
-        s->cap = s->cap ? s->cap * 2 : s->m->runs[s->list].count + 1;
-        s->runs->at = realloc(s->runs->at, s->cap * sizeof *s->runs->at);
-        TC_ASSERT(s->runs->at != NULL);
-    }
+    TC_RESERVE(s->runs->at, s->cap, s->runs->count + 1, s->m->runs[s->list].count + 1);
     s->runs->at[s->runs->count++] = *run;
     s->runs->entries += run->count;
 }

@@ -1,11 +1,10 @@
 #include "engine/archive/tails.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "core/entry/entry.h"
 #include "core/paxos/paxos.h"
-
-#include <stdlib.h>
 
 enum {
     NS_PER_MS = 1000000,
@@ -13,8 +12,7 @@ enum {
 };
 
 struct archive_tails *archive_tails_new(struct objstore *store) {
-    struct archive_tails *t = calloc(1, sizeof *t);
-    TC_ASSERT(t != NULL);
+    struct archive_tails *t = tc_calloc(1, sizeof *t);
     t->store = store;
     tc_list_init(&t->oldest_first);
     return t;
@@ -158,8 +156,7 @@ static void begin_tail(struct archive_tails *t, struct archive_tail *tail,
 }
 
 static void salvage_entries(struct archive_tail *tail) {
-    struct archive_tail *kept = malloc(sizeof *kept);
-    TC_ASSERT(kept != NULL);
+    struct archive_tail *kept = tc_malloc(sizeof *kept);
     *kept = *tail;
     tc_list_init(&kept->link);
     tail->entries = (struct tc_buf){0};
@@ -170,8 +167,7 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
     struct archive_tail *tail = archive_tails_find(t, p->group_id);
     uint64_t chain = 0;
     if (tail == NULL) {
-        tail = calloc(1, sizeof *tail);
-        TC_ASSERT(tail != NULL);
+        tail = tc_calloc(1, sizeof *tail);
         tc_list_init(&tail->link);
         (void)tc_map_put(&t->groups, tc_map_u64_key(&p->group_id), tail);
         begin_tail(t, tail, p, number);

@@ -1,9 +1,7 @@
 #include "engine/archive/trim.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/mutant.h"
-
-#include <stdlib.h>
 
 struct need {
     const struct archive_manifest *m;
@@ -114,8 +112,7 @@ static void add_cut(struct archive_cut *cuts, size_t *count, const struct archiv
 /* Return the cuts after the trim, including the existing ones. */
 static struct archive_cut *make_cuts(const struct need *n, size_t *ret_count) {
     const struct archive_manifest *m = n->m;
-    struct archive_cut *cuts = calloc(m->cut_count + m->segment_count + 1, sizeof *cuts);
-    TC_ASSERT(cuts != NULL);
+    struct archive_cut *cuts = tc_calloc(m->cut_count + m->segment_count + 1, sizeof *cuts);
     size_t k = 0;
     *ret_count = 0;
     for (size_t i = 0; i < m->segment_count; i++) {
@@ -140,11 +137,6 @@ static size_t count_unneeded(const struct need *n) {
     return count;
 }
 
-static void grow_garbage_list(struct archive_manifest *m, size_t more) {
-    m->wastes = realloc(m->wastes, (m->waste_count + more) * sizeof *m->wastes);
-    TC_ASSERT(m->wastes != NULL);
-}
-
 static void remove_unneeded(struct archive_manifest *m, const struct need *n, uint64_t now_ms) {
     size_t left = 0;
     for (size_t i = 0; i < m->segment_count; i++)
@@ -166,16 +158,15 @@ bool archive_trim(struct archive_manifest *m, const struct archive_restore_point
                   uint64_t sound_index, uint64_t now_ms) {
     struct need n = {.m = m,
                      .sound_index = sound_index,
-                     .segments = calloc(m->segment_count + 1, sizeof *n.segments),
-                     .snapshots = calloc(m->snapshot_count + 1, sizeof *n.snapshots)};
-    TC_ASSERT(n.segments != NULL && n.snapshots != NULL);
+                     .segments = tc_calloc(m->segment_count + 1, sizeof *n.segments),
+                     .snapshots = tc_calloc(m->snapshot_count + 1, sizeof *n.snapshots)};
     mark_restore_points(&n, points);
     size_t unneeded = count_unneeded(&n), cut_count = 0;
     struct archive_cut *cuts = make_cuts(&n, &cut_count);
     bool changes = unneeded > 0 && cut_count <= ARCHIVE_CUTS_MAX &&
                    m->waste_count + unneeded <= ARCHIVE_GARBAGE_MAX;
     if (changes) {
-        grow_garbage_list(m, unneeded);
+        TC_RESIZE(m->wastes, m->waste_count + unneeded);
         remove_unneeded(m, &n, now_ms);
         free(m->cuts);
         m->cuts = cuts;
@@ -193,7 +184,7 @@ bool archive_trim(struct archive_manifest *m, const struct archive_restore_point
 tc_err archive_trim_add_garbage(struct archive_manifest *m, const struct archive_garbage *w) {
     if (m->waste_count >= ARCHIVE_GARBAGE_MAX)
         return TC_ELIMIT;
-    grow_garbage_list(m, 1);
+    TC_RESIZE(m->wastes, m->waste_count + 1);
     m->wastes[m->waste_count++] = *w;
     return TC_OK;
 }

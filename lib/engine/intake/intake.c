@@ -1,13 +1,12 @@
 /* The intake's table of groups, and the processing of one offer. */
 #include "engine/intake/intake_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/mutant.h"
 #include "base/sort.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     HOLD_BYTES = 128 << 20,
@@ -45,8 +44,7 @@ static void invalidate_idle_groups(void *user) {
 }
 
 struct intake *intake_new(struct objstore *store, bool compress) {
-    struct intake *in = calloc(1, sizeof *in);
-    TC_ASSERT(in != NULL);
+    struct intake *in = tc_calloc(1, sizeof *in);
     in->store = store;
     in->compress = compress;
     in->hold_bytes = HOLD_BYTES;
@@ -165,8 +163,7 @@ static tc_err load_manifest(struct intake *in, struct intake_group *g) {
 tc_err intake__load_group(struct intake *in, uint64_t group_id, struct intake_group **ret_group) {
     struct intake_group *g = tc_map_get(&in->groups, tc_map_u64_key(&group_id));
     if (g == NULL) {
-        g = calloc(1, sizeof *g);
-        TC_ASSERT(g != NULL);
+        g = tc_calloc(1, sizeof *g);
         g->group_id = group_id;
         tc_map_put(&in->groups, tc_map_u64_key(&group_id), g);
     }
@@ -426,8 +423,7 @@ static int by_group_id(const void *a, const void *b) {
 
 void intake_each_group(struct intake *in,
                        void (*visit)(void *user, const struct intake_group_status *g), void *user) {
-    struct intake_group **all = calloc(in->groups.count + 1, sizeof *all);
-    TC_ASSERT(all != NULL);
+    struct intake_group **all = tc_calloc(in->groups.count + 1, sizeof *all);
     size_t count = 0;
     size_t at = 0;
     struct tc_slice key;

@@ -1,5 +1,6 @@
 #include "engine/reference/reference_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "core/entry/entry.h"
@@ -7,7 +8,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     NS_PER_MS = 1000000,
@@ -15,8 +15,7 @@ enum {
 
 static struct reference *new_reference(struct reference_rows *rows,
                                        const struct reference_opts *opts) {
-    struct reference *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct reference *r = tc_calloc(1, sizeof *r);
     rows->uses++;
     r->rows = rows;
     r->group_id = opts->group_id;
@@ -29,8 +28,7 @@ tc_err reference_new(struct tc_fs *fs, const char *path, const struct reference_
                      struct reference **ret_ref) {
     struct rowset *set = NULL;
     TC_TRY(rowset_new(fs, path, &(struct rowset_opts){.buffer_bytes = opts->buffer_bytes}, &set));
-    struct reference_rows *rows = malloc(sizeof *rows);
-    TC_ASSERT(rows != NULL);
+    struct reference_rows *rows = tc_malloc(sizeof *rows);
     *rows = (struct reference_rows){
         .fs = fs, .buffer_bytes = opts->buffer_bytes, .set = set, .observer = opts->observer};
     *ret_ref = new_reference(rows, opts);

@@ -1,10 +1,9 @@
 /* Merges runs into one stream in key order. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "core/index/index_aux.h"
 #include "core/key/key.h"
 #include "engine/rowset/rowset_private.h"
-
-#include <stdlib.h>
 
 /* A range of owners that is either wholly inside or wholly outside a run's holes. Neighboring rows
  * mostly fall into the same range, which saves a search through all holes for each of them. */
@@ -109,13 +108,12 @@ static void sift_down(struct rowset_merge *m, size_t at) {
 
 tc_err rowset__merge_begin(const struct rowset *s, size_t first, size_t count, struct tc_slice from,
                            struct rowset_merge **ret_merge) {
-    struct rowset_merge *m = *ret_merge = malloc(sizeof *m);
-    TC_ASSERT(m != NULL && first + count <= s->run_count);
+    struct rowset_merge *m = *ret_merge = tc_malloc(sizeof *m);
+    TC_ASSERT(first + count <= s->run_count);
     *m = (struct rowset_merge){.set = s,
-                               .sources = calloc(count + 1, sizeof *m->sources),
+                               .sources = tc_calloc(count + 1, sizeof *m->sources),
                                .source_count = count,
-                               .heap = calloc(count + 1, sizeof(struct source *))};
-    TC_ASSERT(m->sources != NULL && m->heap != NULL);
+                               .heap = tc_calloc(count + 1, sizeof(struct source *))};
     for (size_t i = 0; i < count; i++) {
         struct source *src = &m->sources[i];
         src->run = s->runs[first + i];

@@ -1,9 +1,8 @@
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
 #include "engine/rowset/rowset_private.h"
-
-#include <stdlib.h>
 
 enum {
     BUFFER_BYTES = 32 << 20,
@@ -28,12 +27,11 @@ tc_err rowset_new(struct tc_fs *fs, const char *path, const struct rowset_opts *
     tc_err err = tc_fs_unlink(fs, path);
     if (err != TC_OK && err != TC_ENOTFOUND)
         return err == TC_EINVAL ? err : TC_EIO;
-    struct rowset *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct rowset *s = tc_calloc(1, sizeof *s);
     s->opts.buffer_bytes = opts->buffer_bytes ? opts->buffer_bytes : BUFFER_BYTES;
     s->opts.runs_max = opts->runs_max ? opts->runs_max : RUNS_MAX;
-    s->runs = calloc(s->opts.runs_max, sizeof(struct rowset_run *));
-    TC_ASSERT(s->runs != NULL && s->opts.runs_max / MERGED_SHARE >= 2);
+    s->runs = tc_calloc(s->opts.runs_max, sizeof(struct rowset_run *));
+    TC_ASSERT(s->opts.runs_max / MERGED_SHARE >= 2);
     s->file.fs = fs;
     s->file.tail_bytes_max = min_u64(s->opts.buffer_bytes, TAIL_BYTES_MAX);
     memcpy(s->file.path, path, len + 1);
@@ -135,10 +133,9 @@ static int by_key_then_age(const void *left, const void *right) {
 }
 
 static struct sort_entry *sort_buffer(const struct rowset *s) {
-    struct sort_entry *entries = calloc(s->buffer_count, sizeof *entries);
+    struct sort_entry *entries = tc_calloc(s->buffer_count, sizeof *entries);
     struct tc_slice rest = tc_buf_slice(&s->buffer);
     bool is_sorted = true;
-    TC_ASSERT(entries != NULL);
     for (size_t i = 0; i < s->buffer_count; i++) {
         entries[i].encoded = rest;
         entries[i].prefix = prefix_of(decode_row(&rest).key);
@@ -205,8 +202,7 @@ tc_err rowset_put(struct rowset *s, const struct rowset_row *row) {
 tc_err rowset_drop(struct rowset *s, struct tc_slice start, struct tc_slice end) {
     stop_reading(s);
     TC_TRY(rowset_flush(s));
-    s->holes = realloc(s->holes, (s->hole_count + 1) * sizeof *s->holes);
-    TC_ASSERT(s->holes != NULL);
+    TC_RESIZE(s->holes, s->hole_count + 1);
     struct rowset_hole *hole = &s->holes[s->hole_count++];
     *hole = (struct rowset_hole){0};
     tc_buf_append_slice(&hole->start, start);

@@ -1,8 +1,7 @@
 /* Writes runs to the scratch file, and reads their blocks. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "engine/rowset/rowset_private.h"
-
-#include <stdlib.h>
 
 /* ---- the file */
 
@@ -57,8 +56,7 @@ tc_err rowset__read_block(const struct rowset_file *f, uint64_t offset, struct t
 /* ---- runs */
 
 struct rowset_run *rowset__run_new(const struct rowset *s) {
-    struct rowset_run *run = calloc(1, sizeof *run);
-    TC_ASSERT(run != NULL);
+    struct rowset_run *run = tc_calloc(1, sizeof *run);
     run->start = run->end = rowset__file_bytes(&s->file);
     run->first_hole = s->hole_count;
     run->stride = 1;

@@ -1,9 +1,8 @@
 #include "engine/system/journal.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 enum {
     CHANGES_TAG = 5 << 3 | 2, /* SystemChangesReply.changes, length delimited */
@@ -50,8 +49,8 @@ void system_journal_add(struct system_journal *j, struct system_position at, str
     change.key = proto_bytes(key);
     change.item = proto_bytes(item);
     size_t len = protobuf_c_message_get_packed_size(&change.base);
-    struct write *w = malloc(sizeof *w + len);
-    TC_ASSERT(w != NULL && at.index > j->base.index);
+    struct write *w = tc_malloc(sizeof *w + len);
+    TC_ASSERT(at.index > j->base.index);
     *w = (struct write){.at = at, .added_ms = now_ms, .len = len};
     (void)protobuf_c_message_pack(&change.base, w->change);
     tc_list_push_back(&j->writes, &w->link);

@@ -1,11 +1,9 @@
 #include "engine/system/paged_report.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/sort.h"
 #include "engine/system/census.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 enum {
     GROUPS_PER_PAGE = 64, /* leaves 512 KB for a group, which has three schemas during a split */
@@ -44,9 +42,7 @@ static bool take_replicas(Tercet__Pb__NodeInfoReply *to, Tercet__Pb__NodeInfoRep
     const bool matches = from && from->boot == to->boot &&
                          tc_slice_eq(proto_slice(from->store_uuid), proto_slice(to->store_uuid));
     if (matches && from->n_replicas > 0) {
-        to->replicas = (Tercet__Pb__ReplicaInfo **)reallocarray(
-            (void *)to->replicas, to->n_replicas + from->n_replicas, sizeof(void *));
-        TC_ASSERT(to->replicas != NULL);
+        TC_RESIZE(to->replicas, to->n_replicas + from->n_replicas);
         for (size_t i = 0; i < from->n_replicas; i++)
             to->replicas[to->n_replicas++] = from->replicas[i];
         from->n_replicas = 0;

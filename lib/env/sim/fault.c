@@ -1,8 +1,7 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sort.h"
 #include "env/sim/private.h"
-
-#include <stdlib.h>
 
 tc_err sim_fs_fault(struct sim_fs *s, const struct sim_fault *fault) {
     if (s->fault_count == SIM_FAULTS_MAX)
@@ -76,8 +75,7 @@ static int by_path(const void *a, const void *b) {
  * between two runs that differ only in a file that was removed. */
 static void crash_files(struct sim_fs *s) {
     size_t count = s->names.count;
-    struct tc_slice *paths = calloc(count + 1, sizeof *paths);
-    TC_ASSERT(paths != NULL);
+    struct tc_slice *paths = tc_calloc(count + 1, sizeof *paths);
     size_t at = 0;
     size_t n = 0;
     void *node;

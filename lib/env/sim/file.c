@@ -1,7 +1,6 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "env/sim/private.h"
-
-#include <stdlib.h>
 
 struct sim_file {
     struct tc_file file;
@@ -173,8 +172,7 @@ static const struct tc_file_ops FILE_OPS = {
 
 struct tc_file *sim__file_new(struct sim_fs *s, struct sim_node *n, const char *path,
                               unsigned flags) {
-    struct sim_file *f = calloc(1, sizeof *f);
-    TC_ASSERT(f != NULL);
+    struct sim_file *f = tc_calloc(1, sizeof *f);
     f->file.ops = &FILE_OPS;
     f->s = s;
     f->node = n;

@@ -1,8 +1,7 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sort.h"
 #include "env/sim/private.h"
-
-#include <stdlib.h>
 
 static struct sim_fs *sim_fs_of(struct tc_fs *fs) {
     return TC_CONTAINER(fs, struct sim_fs, fs);
@@ -127,16 +126,14 @@ static char *child_name(struct tc_slice path, struct tc_slice dir) {
     const struct tc_slice name = tc_slice_from(path, dir.len + 1);
     if (memchr(name.data, '/', name.len))
         return NULL;
-    char *text = calloc(1, name.len + 1);
-    TC_ASSERT(text != NULL);
+    char *text = tc_calloc(1, name.len + 1);
     memcpy(text, name.data, name.len);
     return text;
 }
 
 static void build_listing(struct sim_fs *s, struct tc_slice dir, struct tc_buf *listing) {
     tc_buf_clear(listing);
-    char **found = calloc(s->names.count + 1, sizeof *found);
-    TC_ASSERT(found != NULL);
+    char **found = tc_calloc(s->names.count + 1, sizeof *found);
     size_t count = 0;
     size_t at = 0;
     struct tc_slice key;
@@ -210,8 +207,7 @@ static const struct tc_fs_ops FS_OPS = {
 };
 
 struct sim_fs *sim_fs_new(uint64_t seed) {
-    struct sim_fs *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct sim_fs *s = tc_calloc(1, sizeof *s);
     s->fs.ops = &FS_OPS;
     s->prng = tc_prng(seed);
     return s;

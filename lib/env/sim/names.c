@@ -1,7 +1,6 @@
+#include "base/array.h"
 #include "base/assert.h"
 #include "env/sim/private.h"
-
-#include <stdlib.h>
 
 struct sim_node *sim__names_get(const struct tc_map *map, const char *path) {
     return tc_map_get(map, tc_slice_str(path));
@@ -22,12 +21,7 @@ void sim__names_del(struct sim_fs *s, struct tc_map *map, const char *path) {
 }
 
 static char *copy_path(const char *path) {
-    if (path == NULL)
-        return NULL;
-    char *out = malloc(strlen(path) + 1);
-    TC_ASSERT(out != NULL);
-    memcpy(out, path, strlen(path) + 1);
-    return out;
+    return path ? tc_strdup(path) : NULL;
 }
 
 static void change_free(struct sim_fs *s, struct sim_change *c) {
@@ -59,11 +53,7 @@ static void outdate_listing(struct sim_fs *s, const char *path) {
 }
 
 void sim__names_change(struct sim_fs *s, const char *remove, const char *add, struct sim_node *n) {
-    if (s->pending_count == s->pending_cap) {
-        s->pending_cap = s->pending_cap ? s->pending_cap * 2 : 16;
-        s->pending = realloc(s->pending, s->pending_cap * sizeof *s->pending);
-        TC_ASSERT(s->pending != NULL);
-    }
+    TC_RESERVE(s->pending, s->pending_cap, s->pending_count + 1, 16);
     struct sim_change c = {
         .remove = copy_path(remove), .add = copy_path(add), .node = add ? n : NULL};
     if (c.node)

@@ -1,15 +1,9 @@
+#include "base/array.h"
 #include "base/assert.h"
 #include "env/sim/private.h"
 
-#include <stdlib.h>
-
-static void *assert_allocated(void *p) {
-    TC_ASSERT(p != NULL);
-    return p;
-}
-
 struct sim_node *sim__node_new(bool is_dir) {
-    struct sim_node *n = assert_allocated(calloc(1, sizeof *n));
+    struct sim_node *n = tc_calloc(1, sizeof *n);
     n->is_dir = is_dir;
     return n;
 }
@@ -53,20 +47,17 @@ static struct sim_page *page_at(struct sim_node *n, size_t index) {
         size_t cap = n->page_cap ? n->page_cap : 16;
         while (cap <= index)
             cap *= 2;
-        n->pages = assert_allocated(realloc(n->pages, cap * sizeof *n->pages));
+        TC_RESIZE(n->pages, cap);
         memset(n->pages + n->page_cap, 0, (cap - n->page_cap) * sizeof *n->pages);
         n->page_cap = cap;
     }
     if (n->pages[index] == NULL)
-        n->pages[index] = assert_allocated(calloc(1, sizeof **n->pages));
+        n->pages[index] = tc_calloc(1, sizeof **n->pages);
     return n->pages[index];
 }
 
 static void note_dirty(struct sim_node *n, size_t index) {
-    if (n->dirty_count == n->dirty_cap) {
-        n->dirty_cap = n->dirty_cap ? n->dirty_cap * 2 : 16;
-        n->dirty = assert_allocated(realloc(n->dirty, n->dirty_cap * sizeof *n->dirty));
-    }
+    TC_RESERVE(n->dirty, n->dirty_cap, n->dirty_count + 1, 16);
     n->dirty[n->dirty_count++] = (uint32_t)index;
 }
 
@@ -84,7 +75,7 @@ void sim__node_write(struct sim_node *n, uint64_t offset, const uint8_t *from, s
     struct sim_page *p = page_at(n, index);
     if (p->dirty == 0) {
         note_dirty(n, index);
-        p->synced = assert_allocated(malloc(SIM_PAGE_BYTES));
+        p->synced = tc_malloc(SIM_PAGE_BYTES);
         memcpy(p->synced, p->now, SIM_PAGE_BYTES);
     }
     uint8_t bit = (uint8_t)(1u << (at / TC_FS_SECTOR_BYTES));

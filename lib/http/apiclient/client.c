@@ -1,12 +1,11 @@
 #include "http/apiclient/client.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/backoff.h"
 #include "env/posix/posix.h"
 #include "http/sigv4/sigv4.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -163,8 +162,7 @@ void client_send_and_wait(struct client *c, struct client_call *call) {
 }
 
 struct client *client_new(const struct client_target *t, uint32_t connections) {
-    struct client *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct client *c = tc_calloc(1, sizeof *c);
     *c = (struct client){.target = *t,
                          .signer = sigv4_new(),
                          .driver = http_driver_new(connections),

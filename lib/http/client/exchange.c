@@ -2,12 +2,12 @@
  * does not know, so an option is set only if the request needs it. */
 #include "http/client/exchange.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 
 #include <curl/curl.h>
 #include <limits.h>
-#include <stdlib.h>
 
 _Static_assert(HTTP_DETAIL_BYTES >= CURL_ERROR_SIZE, "libcurl writes the detail");
 
@@ -258,8 +258,7 @@ void http_exchange_close(struct http_exchange *x) {
 /* ---- concurrent exchanges */
 
 struct http_driver *http_driver_new(uint32_t connections_kept) {
-    struct http_driver *d = malloc(sizeof *d);
-    TC_ASSERT(d != NULL);
+    struct http_driver *d = tc_malloc(sizeof *d);
     d->multi = curl_multi_init();
     TC_ASSERT(d->multi != NULL);
     curl_multi_setopt(d->multi, CURLMOPT_MAXCONNECTS, (long)connections_kept);

@@ -1,10 +1,10 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "http/server/http_private.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
-#include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -15,8 +15,7 @@ void http__conn_mark_dirty(struct http_conn *c) {
 }
 
 static struct http_conn *conn_new(struct http_loop *l, int fd) {
-    struct http_conn *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct http_conn *c = tc_calloc(1, sizeof *c);
     c->loop = l;
     c->fd = fd;
     c->readable = true;

@@ -1,7 +1,6 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "http/server/http_private.h"
-
-#include <stdlib.h>
 
 struct http_request *http__request_new(struct http_conn *c) {
     struct http_loop *l = c->loop;
@@ -11,8 +10,7 @@ struct http_request *http__request_new(struct http_conn *c) {
         r = TC_CONTAINER(node, struct http_request, link);
         l->pool_count--;
     } else {
-        r = calloc(1, sizeof *r);
-        TC_ASSERT(r != NULL);
+        r = tc_calloc(1, sizeof *r);
         tc_list_init(&r->link);
         tc_list_init(&r->mail);
         r->loop = l;

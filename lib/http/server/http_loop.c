@@ -1,3 +1,4 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "env/posix/posix.h"
 #include "http/server/http_peer.h"
@@ -6,7 +7,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -37,8 +37,7 @@ tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned inde
         tc_list_init(&l->timers[i]);
     (void)pthread_mutex_init(&l->turn_lock, NULL);
     (void)pthread_mutex_init(&l->lock, NULL);
-    l->scratch = malloc(HTTP__SCRATCH_BYTES);
-    TC_ASSERT(l->scratch != NULL);
+    l->scratch = tc_malloc(HTTP__SCRATCH_BYTES);
     l->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     l->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (l->epoll_fd < 0 || l->event_fd < 0)

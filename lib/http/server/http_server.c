@@ -1,5 +1,6 @@
 #include "http/server/http_server.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "http/server/http_private.h"
 
@@ -7,7 +8,6 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -103,8 +103,7 @@ tc_err http_server_start(const struct http_options *options, struct http_server 
     if (options->loop_count == 0 || options->loop_count > HTTP_LOOP_COUNT_MAX ||
         (options->cert_file == NULL) != (options->key_file == NULL))
         return TC_EINVAL;
-    struct http_server *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct http_server *s = tc_calloc(1, sizeof *s);
     s->options = *options;
     s->listen_fd = -1;
     s->any_thread_may_write = options->cert_file == NULL || is_sigpipe_ignored();

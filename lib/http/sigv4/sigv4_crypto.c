@@ -1,3 +1,4 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/encode.h"
 #include "base/hash.h"
@@ -6,11 +7,9 @@
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
 #include <openssl/params.h>
-#include <stdlib.h>
 
 struct sigv4 *sigv4_new(void) {
-    struct sigv4 *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct sigv4 *s = tc_calloc(1, sizeof *s);
     s->sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
     s->md = EVP_MD_CTX_new();
     s->hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);

@@ -1,9 +1,8 @@
 /* The cache of the issuers' keys, and the checks of a parsed token. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "iam/webid/webid_private.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 static const uint64_t NS_PER_S = 1000000000;
 
@@ -33,10 +32,8 @@ static struct issuer *find_issuer(struct issuer *list, struct tc_slice url) {
 }
 
 static struct issuer *add_issuer(struct webid *webid, struct tc_slice text) {
-    struct issuer *issuer = calloc(1, sizeof *issuer);
-    TC_ASSERT(issuer != NULL);
-    issuer->text = strndup((const char *)text.data, text.len);
-    TC_ASSERT(issuer->text != NULL);
+    struct issuer *issuer = tc_calloc(1, sizeof *issuer);
+    issuer->text = tc_strndup((const char *)text.data, text.len);
     issuer->source.issuer = issuer->text;
     pthread_mutex_init(&issuer->lock, NULL);
     pthread_cond_init(&issuer->loaded, NULL);
@@ -57,8 +54,7 @@ static tc_err add_sources(struct webid *webid, struct tc_slice list, struct webi
 
 tc_err webid_new(const char *sources, struct webid **ret_webid, struct webid_diag *ret_diag) {
     *ret_diag = (struct webid_diag){0};
-    struct webid *webid = calloc(1, sizeof *webid);
-    TC_ASSERT(webid != NULL);
+    struct webid *webid = tc_calloc(1, sizeof *webid);
     pthread_mutex_init(&webid->lock, NULL);
     const tc_err err = add_sources(webid, tc_slice_str(sources), ret_diag);
     if (err == TC_OK)

@@ -1,8 +1,8 @@
 #include "jobs/queue/queue.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 struct key {
@@ -45,8 +45,7 @@ void job_queue_add(struct job_queue *q, uint8_t kind, struct tc_slice name,
     /* A name with a zero byte comes from a damaged record and cannot be read back. */
     if (step->need == JOB_NEED_NONE || memchr(name.data, 0, name.len) || known)
         return;
-    struct job *job = calloc(1, sizeof *job);
-    TC_ASSERT(job != NULL);
+    struct job *job = tc_calloc(1, sizeof *job);
     *job = (struct job){.kind = kind, .step = *step, .due_ms = now_ms};
     memcpy(job->name, name.data, name.len);
     (void)tc_map_put(&q->jobs, key, job);

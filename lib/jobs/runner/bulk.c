@@ -1,13 +1,12 @@
 /* One attempt of a bulk operation: take it over, write the remaining items, record that writing has
  * stopped, write the manifest, and record the final state. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/hash.h"
 #include "jobs/bulk/input.h"
 #include "jobs/runner/bulk_private.h"
 #include "proto/bytes.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* ---- buckets */
 
@@ -101,9 +100,8 @@ static void record_failure(struct bulk_job *x) {
     if (x->r->failure_code[0] == 0) {
         bulk_make_utf8(&x->why);
         tc_buf_append_u8(&x->why, 0);
-        x->r->failure_code = strdup(x->code);
-        x->r->failure_text = strdup((const char *)x->why.data);
-        TC_ASSERT(x->r->failure_code != NULL && x->r->failure_text != NULL);
+        x->r->failure_code = tc_strdup(x->code);
+        x->r->failure_text = tc_strdup((const char *)x->why.data);
     }
     x->code = NULL;
     tc_buf_clear(&x->why);

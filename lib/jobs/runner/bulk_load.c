@@ -2,7 +2,7 @@
  *
  * A checkpoint is taken only when no put is in flight, so its position, counts and output files
  * describe exactly the same records. */
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "jobs/bulk/condition.h"
@@ -11,8 +11,6 @@
 #include "restore/writer/writer.h"
 #include "schema/schema.h"
 #include "transfer/rows.h"
-
-#include <stdlib.h>
 
 enum {
     CHECKPOINT_MS = 1000,
@@ -98,8 +96,7 @@ static Tercet__Pb__BulkIndexUsage *usage_of(Tercet__Pb__BulkRecord *r,
             return r->indexes[i];
     usage.name = index->name;
     usage.global = index->global;
-    r->indexes = realloc(r->indexes, (r->n_indexes + 1) * sizeof(void *));
-    TC_ASSERT(r->indexes != NULL);
+    TC_RESIZE(r->indexes, r->n_indexes + 1);
     r->indexes[r->n_indexes] = (Tercet__Pb__BulkIndexUsage *)proto_dup(&usage.base);
     return r->indexes[r->n_indexes++];
 }
@@ -325,8 +322,7 @@ tc_err bulk__load(struct bulk_job *x) {
     if (x->r->n_objects > x->found.count)
         return TC_ECORRUPT;
     l.saved_steps = count_steps(x->r);
-    x->r->objects = realloc(x->r->objects, (x->found.count + 1) * sizeof *x->r->objects);
-    TC_ASSERT(x->r->objects != NULL);
+    TC_RESIZE(x->r->objects, x->found.count + 1);
     for (size_t i = 0; i < x->r->n_objects; i++)
         l.finished_bytes += x->found.files[i].bytes;
     configure_reader(&l);

@@ -1,7 +1,7 @@
 /* Imports a new table's items from files in a bucket. Invalid rows are counted and reported, and
  * the table keeps the other rows. Any other failure deletes the table, unless a retry can succeed.
  */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/utf8.h"
 #include "jobs/runner/jobs_private.h"
 #include "jobs/runner/loader.h"
@@ -12,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     ATTRIBUTES_MAX = 128, /* key attributes of the table and its indexes */
@@ -107,8 +106,7 @@ static struct transfer_rows_config config_of(struct import_job *x) {
         add_attributes(x, d->hash_keys, d->n_hash_keys, /* of_table= */ false);
         add_attributes(x, d->range_keys, d->n_range_keys, /* of_table= */ false);
     }
-    x->header = calloc(i->n_header + 1, sizeof *x->header);
-    TC_ASSERT(x->header != NULL);
+    x->header = tc_calloc(i->n_header + 1, sizeof *x->header);
     for (size_t k = 0; k < i->n_header; k++)
         x->header[k] = tc_slice_str(i->header[k]);
     return (struct transfer_rows_config){

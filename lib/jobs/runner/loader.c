@@ -1,5 +1,6 @@
 #include "jobs/runner/loader.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/checksum.h"
 #include "base/minmax.h"
@@ -11,7 +12,6 @@
 #include "proto/checksum.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #define METHOD "/tercet.Storage/Fill"
 
@@ -125,13 +125,11 @@ static tc_err await_first_leaders(struct loader *l) {
 }
 
 tc_err loader_open(struct jobs *j, const Tercet__Pb__TableDescriptor *d, struct loader **ret) {
-    struct loader *l = calloc(1, sizeof *l);
-    TC_ASSERT(l != NULL);
+    struct loader *l = tc_calloc(1, sizeof *l);
     l->jobs = j;
     l->table = d;
     l->part_count = d->n_group_ids;
-    l->parts = calloc(d->n_group_ids + 1, sizeof *l->parts);
-    TC_ASSERT(l->parts != NULL);
+    l->parts = tc_calloc(d->n_group_ids + 1, sizeof *l->parts);
     for (size_t i = 0; i < d->n_group_ids; i++)
         l->parts[i].group_id = d->group_ids[i];
     tc_err err = d->table_id != 0 && l->part_count > 0 ? await_first_leaders(l) : TC_EUNAVAILABLE;

@@ -1,10 +1,9 @@
 /* Restores a backup or a point in time into a new table. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "jobs/runner/jobs_private.h"
 #include "jobs/runner/loader.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     PROGRESS_INTERVAL_MS = 5000, /* interval between progress updates */
@@ -25,8 +24,7 @@ struct restore_job {
 static tc_err record_state(struct restore_job *r, Tercet__Pb__SourceState state,
                            const char *problem) {
     Tercet__Pb__TableSource *s = r->table->source;
-    char *before = s->problem, *now = strdup(problem);
-    TC_ASSERT(now != NULL);
+    char *before = s->problem, *now = tc_strdup(problem);
     s->state = state;
     s->problem = now;
     s->items = r->loader ? loader_count(r->loader) : 0;

@@ -1,8 +1,7 @@
 /* Starts and stops the job threads of one process, and hands jobs to workers. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "jobs/runner/runner_private.h"
-
-#include <stdlib.h>
 
 /* ---- events */
 
@@ -122,8 +121,7 @@ static tc_err start_all(struct job_runner *r) {
 
 tc_err jobs_start(const struct jobs_config *config, struct job_runner **ret_runner) {
     TC_ASSERT(config->options->workers > 0 && config->options->workers <= JOBS_WORKERS_MAX);
-    struct job_runner *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct job_runner *r = tc_calloc(1, sizeof *r);
     r->config = *config;
     pthread_mutex_init(&r->lock, NULL);
     pthread_cond_init(&r->work[JOB_NEED_QUICK], NULL);

@@ -1,13 +1,12 @@
 /* One thread's connections and scratch directory, and how a worker runs one attempt of a job. */
 #include "daemon/worker.h"
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "daemon/process/heap.h"
 #include "daemon/process/scheduling.h"
 #include "engine/archive/tails.h"
 #include "jobs/runner/runner_private.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -220,8 +219,7 @@ static tc_err open_worker(struct jobs *j, size_t number) {
 
 tc_err jobs__new(struct job_runner *r, enum job_need serves, size_t number, struct jobs **ret) {
     const struct daemon_addrs *storage = r->config.options->storage;
-    struct jobs *j = calloc(1, sizeof *j);
-    TC_ASSERT(j != NULL);
+    struct jobs *j = tc_calloc(1, sizeof *j);
     j->config = r->config;
     j->runner = r;
     j->serves = serves;

@@ -1,10 +1,10 @@
 #include "objstore/encrypted/encrypted_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static bool is_wrapper(const struct objstore *o);
 
@@ -281,8 +281,7 @@ static bool is_wrapper(const struct objstore *o) {
 }
 
 struct objstore *objstore_encrypted_new(struct objstore *inner, struct objstore_keys *keys) {
-    struct encrypted_store *e = calloc(1, sizeof *e);
-    TC_ASSERT(e != NULL);
+    struct encrypted_store *e = tc_calloc(1, sizeof *e);
     e->store.ops = &ENCRYPTED_OPS;
     e->inner = inner;
     e->keys = keys;

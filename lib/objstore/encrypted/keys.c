@@ -4,12 +4,12 @@
  * unwrapping of a new version is serialized. */
 #include "objstore/encrypted/encrypted_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define MS_NS UINT64_C(1000000)
 #define RESTORE_IT                                                                                 \
@@ -21,8 +21,7 @@ enum {
 
 struct objstore_keys *objstore_keys_new(const struct crypto_root *root,
                                         struct crypto_random *random, struct tc_clock *clock) {
-    struct objstore_keys *k = calloc(1, sizeof *k);
-    TC_ASSERT(k != NULL);
+    struct objstore_keys *k = tc_calloc(1, sizeof *k);
     k->root = root;
     k->random = random;
     k->clock = clock;
@@ -94,8 +93,7 @@ static bool keeps_all_keys(const struct crypto_ring *next, const struct crypto_r
 
 static void install_ring(struct objstore_keys *k, struct tc_slice stored,
                          struct crypto_ring *ring) {
-    struct held_ring *held = calloc(1, sizeof *held);
-    TC_ASSERT(held != NULL);
+    struct held_ring *held = tc_calloc(1, sizeof *held);
     held->ring = ring;
     tc_buf_append_slice(&held->stored, stored);
     tc_err err = ring_record_decode(tc_buf_slice(&held->stored), &held->record);

@@ -1,12 +1,11 @@
 /* Follows and creates the restore plans of backups. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/mutant.h"
 #include "proto/bytes.h"
 #include "restore/history/history_private.h"
 #include "restore/plan/plan.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 static tc_err open_unplanned(const struct scrub_env *env, const struct scrub_nodes *nodes,
                              const Tercet__Pb__BackupRecord *b,
@@ -61,13 +60,11 @@ static void describe_outcomes(const struct tc_map *locks, Tercet__Pb__RestorePla
     size_t at = 0;
     struct tc_slice key;
     void *value;
-    plan->committed = calloc(locks->count + 1, sizeof *plan->committed);
-    TC_ASSERT(plan->committed != NULL);
+    plan->committed = tc_calloc(locks->count + 1, sizeof *plan->committed);
     while (tc_map_next(locks, &at, &key, &value)) {
         if (!((const struct restore_history_lock *)value)->committed)
             continue;
-        uint8_t *copy = malloc(key.len);
-        TC_ASSERT(copy != NULL);
+        uint8_t *copy = tc_malloc(key.len);
         memcpy(copy, key.data, key.len);
         plan->committed[plan->n_committed++] = (ProtobufCBinaryData){.len = key.len, .data = copy};
     }

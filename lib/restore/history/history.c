@@ -1,3 +1,4 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "core/cluster/format_levels.h"
@@ -7,7 +8,6 @@
 #include "restore/plan/plan.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 /* ---- the system tables */
 
@@ -65,8 +65,7 @@ const Tercet__Pb__TableDescriptor *restore_history_table(const struct restore_hi
 
 struct restore_history *restore_history__new(const struct scrub_env *env,
                                              const struct scrub_nodes *nodes, uint64_t at_ms) {
-    struct restore_history *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct restore_history *p = tc_calloc(1, sizeof *p);
     p->env = env;
     p->nodes = nodes;
     p->at_ms = at_ms;

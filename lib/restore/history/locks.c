@@ -1,11 +1,9 @@
 /* Resolves the locks that existed at the restore point. This relies on the primary partition
  * keeping a transaction's outcome row until all its locks are released. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/mutant.h"
 #include "core/key/key.h"
 #include "restore/history/history_private.h"
-
-#include <stdlib.h>
 
 /* ---- the locks of a table */
 
@@ -16,8 +14,7 @@ struct lock_collector {
 
 static tc_err collect_lock(void *user, struct tc_slice key, struct tc_slice value) {
     const struct lock_collector *t = user;
-    struct restore_history_lock *l = calloc(1, sizeof *l);
-    TC_ASSERT(l != NULL);
+    struct restore_history_lock *l = tc_calloc(1, sizeof *l);
     tc_buf_append_slice(&l->lock, value);
     tc_err err = txn_lock_decode(tc_buf_slice(&l->lock), &l->decoded);
     if (err == TC_OK && l->decoded.writes) {

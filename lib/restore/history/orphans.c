@@ -6,10 +6,8 @@
  * or in flight, and its items could not have changed in between. If it placed a lock later, it was
  * decided after the restore point and is left out completely. Other tables with point-in-time
  * recovery are searched for such a lock too, so that tables restored to one point agree. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "restore/history/history_private.h"
-
-#include <stdlib.h>
 
 enum {
     NS_PER_MS = 1000000,
@@ -39,8 +37,7 @@ static struct tc_slice txid_of(const struct txn_lock *lock) {
 }
 
 static void track_lock(struct search *s, struct tc_slice key, struct open_lock lock) {
-    struct open_lock *copy = malloc(sizeof *copy);
-    TC_ASSERT(copy != NULL);
+    struct open_lock *copy = tc_malloc(sizeof *copy);
     *copy = lock;
     free(tc_map_put(&s->open, key, copy));
 }
@@ -65,8 +62,7 @@ static void begin_search(struct search *s, const struct tc_map *locks) {
             continue;
         struct transaction *t = tc_map_get(&s->transactions, txid_of(&l->decoded));
         if (t == NULL) {
-            t = calloc(1, sizeof *t);
-            TC_ASSERT(t != NULL);
+            t = tc_calloc(1, sizeof *t);
             tc_map_put(&s->transactions, txid_of(&l->decoded), t);
         }
         t->primary_deleted = l->primary_deleted;

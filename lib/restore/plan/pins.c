@@ -1,6 +1,6 @@
 #include "restore/plan/pins.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "objstore/walk.h"
@@ -8,7 +8,6 @@
 #include "scrub/run/unused.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #define UNDO_PLANS RESTORE_PLAN_PREFIX PINS_UNDO_NAME
 #define UNDO_MS    (PINS_UNDO_DAYS * UINT64_C(86400000))
@@ -57,8 +56,7 @@ static tc_err read_plan(struct objstore *store, const char *key, struct pins__pl
     if (err != TC_OK && err != TC_ECORRUPT)
         return err;
     size_t count = plan ? plan->n_groups : 0;
-    struct pins__plan *out = calloc(1, sizeof *out + count * sizeof out->pins[0]);
-    TC_ASSERT(out != NULL);
+    struct pins__plan *out = tc_calloc(1, sizeof *out + count * sizeof out->pins[0]);
     out->table_id = plan ? plan->table->table_id : 0;
     out->count = count;
     for (size_t i = 0; i < count; i++) {
@@ -77,8 +75,7 @@ static void index_plan(struct pins *p, const struct pins__plan *plan) {
         const struct tc_slice id = tc_map_u64_key(&plan->pins[i].group_id);
         struct tc_buf *extents = tc_map_get(&p->groups, id);
         if (extents == NULL) {
-            extents = calloc(1, sizeof *extents);
-            TC_ASSERT(extents != NULL);
+            extents = tc_calloc(1, sizeof *extents);
             tc_map_put(&p->groups, id, extents);
         }
         tc_buf_append(extents, &plan->pins[i].extent, sizeof plan->pins[i].extent);

@@ -1,6 +1,6 @@
 #include "restore/recovery/restore_state.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cluster/admin/directory.h"
 #include "engine/store/store_import.h"
 
@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -24,8 +23,7 @@ static bool sync_dir(const char *path) {
 /* ---- the progress file, with one line per completed step */
 
 static void note_group(struct restore_state *s, uint64_t group_id, const struct restore_done *d) {
-    struct restore_done *copy = malloc(sizeof *copy);
-    TC_ASSERT(copy != NULL);
+    struct restore_done *copy = tc_malloc(sizeof *copy);
     *copy = *d;
     free(tc_map_put(&s->groups, tc_map_u64_key(&group_id), copy));
     s->sum.items += d->items;

@@ -1,6 +1,6 @@
 #include "restore/recovery/restore_timeline.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/crc32c.h"
 #include "base/minmax.h"
 #include "core/paxos/paxos.h"
@@ -17,7 +17,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define ARENA_BYTES ((size_t)1 << 30)
 /* Table records can be large, so an entry ends once its items reach this size. */
@@ -136,9 +135,7 @@ tc_err restore_timeline_apply(struct tc_slice object, struct reference *from) {
 
 static tc_err add_change(struct restore_records *r, enum entry_op op, struct tc_slice key,
                          struct tc_slice item) {
-    struct entry_mutation *more = realloc(r->mutations, (r->count + 1) * sizeof *more);
-    TC_ASSERT(more != NULL);
-    r->mutations = more;
+    TC_RESIZE(r->mutations, r->count + 1);
     struct entry_mutation m = {.op = op, .key = tc_arena_dup(&r->arena, key)};
     if (item.len > 0)
         m.item = tc_arena_dup(&r->arena, item);

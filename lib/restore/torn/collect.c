@@ -1,11 +1,11 @@
 /* Collects the locks, decisions and commits of transactions from log entries. */
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "core/index/index.h"
 #include "core/key/key.h"
 #include "restore/torn/torn_private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define UNDO_PREFIX TC_SLICE_LIT("undo")
@@ -30,8 +30,7 @@ static struct tc_slice name_of(uint64_t table_id, struct tc_slice key, struct it
 /* ---- items, transactions and parts */
 
 void torn_add_table(struct torn *t, uint64_t table_id, uint64_t from_ns) {
-    uint64_t *copy = malloc(sizeof *copy);
-    TC_ASSERT(copy != NULL);
+    uint64_t *copy = tc_malloc(sizeof *copy);
     *copy = from_ns;
     free(tc_map_put(&t->tables, tc_map_u64_key(&table_id), copy));
 }
@@ -46,8 +45,7 @@ struct torn_item *torn__item(struct torn *t, uint64_t table_id, struct tc_slice 
     struct torn_item *item = torn_find_item(t, table_id, key);
     if (item != NULL)
         return item;
-    item = calloc(1, sizeof *item);
-    TC_ASSERT(item != NULL);
+    item = tc_calloc(1, sizeof *item);
     item->table_id = table_id;
     tc_buf_append_slice(&item->key, key);
     (void)tc_map_put(&t->items, name_of(table_id, key, &name), item);
@@ -58,8 +56,7 @@ static struct torn_transaction *transaction_of(struct torn *t, const uint8_t txi
     struct torn_transaction *x = tc_map_get(&t->open, tc_slice(txid, TXN_ID_BYTES));
     if (x != NULL)
         return x;
-    x = calloc(1, sizeof *x);
-    TC_ASSERT(x != NULL);
+    x = tc_calloc(1, sizeof *x);
     memcpy(x->txid, txid, TXN_ID_BYTES);
     (void)tc_map_put(&t->open, tc_slice(txid, TXN_ID_BYTES), x);
     return x;
@@ -73,8 +70,7 @@ struct torn_part *torn__part(struct torn *t, struct torn_transaction *x, struct 
     for (size_t i = 0; i < x->part_count; i++)
         if (x->parts[i].lock == which.lock && is_on_item(&x->parts[i], which.table_id, which.key))
             return &x->parts[i];
-    x->parts = realloc(x->parts, (x->part_count + 1) * sizeof *x->parts);
-    TC_ASSERT(x->parts != NULL);
+    TC_RESIZE(x->parts, x->part_count + 1);
     struct torn_part *p = &x->parts[x->part_count++];
     *p = (struct torn_part){.table_id = which.table_id, .lock = which.lock, .state = TORN_MISSING};
     tc_buf_append_slice(&p->key, which.key);

@@ -1,9 +1,8 @@
 /* Decides which transactions are torn, and which later ones must be undone with them. */
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/sort.h"
 #include "restore/torn/torn_private.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static bool has_table(const struct torn *t, uint64_t table_id) {
@@ -108,8 +107,7 @@ static void close_transaction(struct torn *t, struct torn_transaction *x) {
         torn__free_transaction(t, x);
         return;
     }
-    t->found = realloc((void *)t->found, (t->found_count + 1) * sizeof(struct torn_transaction *));
-    TC_ASSERT(t->found != NULL);
+    TC_RESIZE(t->found, t->found_count + 1);
     t->found[t->found_count++] = x;
 }
 

@@ -1,12 +1,10 @@
 #include "restore/torn/search.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "core/key/key.h"
 #include "engine/reference/reference.h"
 #include "scrub/lineage/lineage.h"
-
-#include <stdlib.h>
 
 #define MS_NS     UINT64_C(1000000)
 #define MARGIN_MS (TORN_MARGIN_NS / MS_NS)
@@ -150,8 +148,7 @@ static tc_err find_rewrites(struct torn_search *s, size_t table, uint64_t from_m
 }
 
 tc_err torn_search_run(struct torn_search *s, struct tc_buf *why) {
-    uint64_t *from_ms = calloc(s->table_count + 1, sizeof *from_ms);
-    TC_ASSERT(from_ms != NULL);
+    uint64_t *from_ms = tc_calloc(s->table_count + 1, sizeof *from_ms);
     s->since_ms = max_u64(s->since_ms, MARGIN_MS);
     tc_err err = read_tables(s, from_ms, why);
     for (size_t i = 0; err == TC_OK && i < s->table_count; i++) {

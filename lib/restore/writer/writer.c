@@ -1,5 +1,6 @@
 #include "restore/writer/writer.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "core/bucket/bucket.h"
@@ -10,7 +11,6 @@
 #include "proto/checksum.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 #include <time.h>
 
 #define MS         UINT64_C(1000000)
@@ -52,8 +52,7 @@ struct bulk_writer {
 
 struct bulk_writer *bulk_writer_new(const struct bulk_writer_config *config) {
     TC_ASSERT(config->window > 0 && config->window <= BULK_WINDOW_MAX);
-    struct bulk_writer *w = calloc(1, sizeof *w);
-    TC_ASSERT(w != NULL);
+    struct bulk_writer *w = tc_calloc(1, sizeof *w);
     w->config = *config;
     w->leaders = (struct bulk_leaders){.rpc = config->rpc, .table_id = config->table_id};
     uint64_t units = config->units_per_s ? config->units_per_s : UINT64_MAX;

@@ -1,11 +1,11 @@
 #include "rpc/client/peer_private.h"
 
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "base/period.h"
 #include "proto/common.pb-c.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 static const uint64_t backoff_ms[] = {50, 200, 500};
 
@@ -191,8 +191,7 @@ static void destroy_peer(struct rpc_peer *p) {
 }
 
 static struct rpc_peer *create_peer(struct rpc *rpc, const struct rpc_peer_config *c) {
-    struct rpc_peer *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct rpc_peer *p = tc_calloc(1, sizeof *p);
     p->rpc = rpc;
     p->config = *c;
     uint32_t extra_ms = c->is_background ? 3000 : 0;

@@ -1,11 +1,11 @@
 #include "rpc/client/peer_private.h"
 
+#include "base/alloc.h"
 #include "proto/common.pb-c.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static struct rpc__session *session_of(struct rpc__stream *s) {
     return TC_CONTAINER(s, struct rpc__session, stream);
@@ -153,8 +153,7 @@ static bool expects_nothing(struct rpc__stream *stream) {
 }
 
 static struct rpc__session *create_session(struct rpc_peer *p) {
-    struct rpc__session *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct rpc__session *s = tc_calloc(1, sizeof *s);
     s->peer = p;
     s->started_ns = rpc__now_ns();
     s->details = grpc_empty_slice();

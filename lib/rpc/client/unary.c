@@ -1,4 +1,5 @@
 #include "rpc/unary.h"
+#include "base/alloc.h"
 #include "rpc/region.h"
 #include "rpc/rpc_private.h"
 
@@ -57,8 +58,7 @@ static void shared_unref(struct rpc_channel *s) {
 }
 
 static struct rpc_channel *shared_new(struct rpc *rpc, grpc_channel *channel) {
-    struct rpc_channel *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct rpc_channel *s = tc_calloc(1, sizeof *s);
     s->refs = 1;
     s->rpc = rpc;
     s->channel = channel;
@@ -99,8 +99,7 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
     } else {
         while (has_too_many_targets(rpc, now_ns))
             evict_oldest_target(rpc);
-        t = calloc(1, sizeof *t);
-        TC_ASSERT(t != NULL);
+        t = tc_calloc(1, sizeof *t);
         snprintf(t->name, sizeof t->name, "%s", name);
         t->shared = shared_new(rpc, rpc__channel_new(rpc, name));
         (void)tc_map_put(&rpc->unary_targets_by_name, tc_slice_str(t->name), t);
@@ -304,8 +303,7 @@ static tc_err begin_call(struct rpc *rpc, struct rpc_channel *channel, const cha
         return TC_EINVAL;
     if (payload.len > RPC_PAYLOAD_BYTES_MAX)
         return TC_ELIMIT;
-    struct unary *u = calloc(1, sizeof *u);
-    TC_ASSERT(u != NULL);
+    struct unary *u = tc_calloc(1, sizeof *u);
     u->rpc = rpc;
     u->fn = done;
     u->user = user;

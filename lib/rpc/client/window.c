@@ -1,8 +1,7 @@
 #include "rpc/client/window_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 void rpc__window_init(struct rpc__window *w, uint32_t slot_max, uint64_t bytes_max) {
     TC_ASSERT(slot_max > 0 && slot_max <= RPC_PEER_FRAMES_MAX);
@@ -10,8 +9,7 @@ void rpc__window_init(struct rpc__window *w, uint32_t slot_max, uint64_t bytes_m
                               .bytes_max = bytes_max,
                               .generation = 1,
                               .next_deadline_ns = UINT64_MAX};
-    w->slots = calloc(slot_max, sizeof w->slots[0]);
-    TC_ASSERT(w->slots != NULL);
+    w->slots = tc_calloc(slot_max, sizeof w->slots[0]);
 }
 
 void rpc__window_deinit(struct rpc__window *w) {

@@ -1,3 +1,4 @@
+#include "base/alloc.h"
 #include "rpc/message.h"
 #include "rpc/region.h"
 #include "rpc/server/server_private.h"
@@ -6,7 +7,6 @@
 #include <grpc/slice.h>
 #include <grpc/support/time.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* The server side of a unary call. gRPC holds one reference until all its batches have completed,
  * and the handler holds one until rpc_call_reply. */
@@ -133,8 +133,7 @@ static void on_received(struct rpc__tag *tag, bool ok) {
 }
 
 static struct rpc_call *create_call(struct rpc_server *server, grpc_call *call) {
-    struct rpc_call *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct rpc_call *c = tc_calloc(1, sizeof *c);
     c->server = server;
     c->call = call;
     c->refs = 1;

@@ -1,12 +1,12 @@
 #include "rpc/message.h"
 #include "rpc/server/server_private.h"
 
+#include "base/alloc.h"
 #include "base/period.h"
 #include "proto/common.pb-c.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
-#include <stdlib.h>
 
 enum {
     PING = TERCET__PB__FRAME_KIND__FRAME_PING,
@@ -206,8 +206,7 @@ static void forget_timer(struct rpc__timer *t) {
 }
 
 static struct rpc_conn *create_conn(struct rpc_server *server, grpc_call *call) {
-    struct rpc_conn *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct rpc_conn *c = tc_calloc(1, sizeof *c);
     c->refs = 2;
     c->server = server;
     c->role = rpc__role_of(call);

@@ -1,8 +1,9 @@
 #include "rpc/server/server_private.h"
 
+#include "base/alloc.h"
+
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -155,8 +156,7 @@ static bool is_valid_config(const struct rpc_server_config *c) {
 }
 
 static struct rpc_server *create_server(struct rpc *rpc, const struct rpc_server_config *c) {
-    struct rpc_server *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct rpc_server *s = tc_calloc(1, sizeof *s);
     s->rpc = rpc;
     s->config = *c;
     s->config.conns_max = c->conns_max ? c->conns_max : 1024;
@@ -165,8 +165,7 @@ static struct rpc_server *create_server(struct rpc *rpc, const struct rpc_server
     s->config.grace_ms = c->grace_ms ? c->grace_ms : 1000;
     s->config.listen = NULL;
     s->config.methods = NULL;
-    s->methods = calloc(c->method_count + 1, sizeof s->methods[0]);
-    TC_ASSERT(s->methods != NULL);
+    s->methods = tc_calloc(c->method_count + 1, sizeof s->methods[0]);
     if (c->method_count)
         memcpy(s->methods, c->methods, c->method_count * sizeof s->methods[0]);
     s->shut.fn = on_shut;
@@ -223,8 +222,7 @@ tc_err rpc_server_start(struct rpc *rpc, const struct rpc_server_config *config,
     *ret_server = s;
     s->accept_count = ACCEPTS;
     for (size_t i = 0; i < ACCEPTS; i++) {
-        struct accept *a = calloc(1, sizeof *a);
-        TC_ASSERT(a != NULL);
+        struct accept *a = tc_calloc(1, sizeof *a);
         a->tag.fn = on_accept;
         a->server = s;
         post_accept(a);

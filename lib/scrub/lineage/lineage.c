@@ -1,5 +1,6 @@
 #include "scrub/lineage/lineage.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/probe.h"
 #include "core/key/key.h"
@@ -7,7 +8,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     CATCH_UP_MAX = 50, /* attempts to advance the logs' time past the restore point */
@@ -42,17 +42,15 @@ static tc_err place_all(struct lineage *m, const struct lineage_config *config) 
 }
 
 struct lineage *lineage__new(const struct scrub_env *env, uint64_t first_group_id, uint64_t at_ms) {
-    struct lineage *m = calloc(1, sizeof *m);
-    TC_ASSERT(m != NULL);
+    struct lineage *m = tc_calloc(1, sizeof *m);
     m->p = scrub__run_new(env, first_group_id);
     m->at_ms = at_ms;
     return m;
 }
 
 struct lineage__group *lineage__add_group(struct lineage *m, const struct lineage__group *g) {
-    struct lineage__group *copy = malloc(sizeof *copy);
-    m->groups = realloc(m->groups, (m->count + 1) * sizeof(struct lineage__group *));
-    TC_ASSERT(copy != NULL && m->groups != NULL);
+    struct lineage__group *copy = tc_malloc(sizeof *copy);
+    TC_RESIZE(m->groups, m->count + 1);
     *copy = *g;
     m->groups[m->count++] = copy;
     tc_map_put(&m->by_id, tc_map_u64_key(&g->m.group_id), copy);

@@ -1,8 +1,6 @@
 /* Visits the writes after a restore point, following later splits and merges. */
-#include "base/assert.h"
+#include "base/array.h"
 #include "scrub/lineage/lineage_private.h"
-
-#include <stdlib.h>
 
 struct follower {
     struct lineage *m;
@@ -24,8 +22,7 @@ static tc_err add_log(struct follower *f, uint64_t group_id) {
             return TC_OK;
     if (f->count == LINEAGE_GROUPS_MAX)
         return TC_ELIMIT;
-    f->logs = realloc(f->logs, (f->count + 1) * sizeof *f->logs);
-    TC_ASSERT(f->logs != NULL);
+    TC_RESIZE(f->logs, f->count + 1);
     f->logs[f->count] = (struct archive_manifest){0};
     TC_TRY(scrub__load_manifest(f->m->p, group_id, &f->logs[f->count]));
     f->count++;

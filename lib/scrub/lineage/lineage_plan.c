@@ -1,29 +1,22 @@
 /* Conversion between the groups of a lineage and those of a restore plan. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "proto/bytes.h"
 #include "scrub/lineage/lineage_private.h"
 
-#include <stdlib.h>
-
 /* ---- lineage to plan */
-
-static void *allocate_array(size_t count, size_t bytes) {
-    void *memory = calloc(count > 0 ? count : 1, bytes);
-    TC_ASSERT(memory != NULL);
-    return memory;
-}
 
 static void describe_objects(const struct archive_manifest *a, Tercet__Pb__PlanGroup *out) {
     if (a->snapshot_count > 0) {
-        out->snapshot = allocate_array(1, sizeof *out->snapshot);
+        out->snapshot = tc_calloc(1, sizeof *out->snapshot);
         tercet__pb__plan_snapshot__init(out->snapshot);
         out->snapshot->index = a->snapshots[0].index;
         out->snapshot->chain = a->snapshots[0].chain;
         out->snapshot->crc = a->snapshots[0].crc;
     }
-    out->segments = allocate_array(a->segment_count, sizeof(Tercet__Pb__PlanSegment *));
+    out->segments = tc_calloc(a->segment_count, sizeof(Tercet__Pb__PlanSegment *));
     for (size_t i = 0; i < a->segment_count; i++) {
-        Tercet__Pb__PlanSegment *s = allocate_array(1, sizeof *s);
+        Tercet__Pb__PlanSegment *s = tc_calloc(1, sizeof *s);
         tercet__pb__plan_segment__init(s);
         s->first = a->segments[i].first;
         s->last = a->segments[i].last;
@@ -36,7 +29,7 @@ static void describe_objects(const struct archive_manifest *a, Tercet__Pb__PlanG
 }
 
 static Tercet__Pb__PlanGroup *describe_group(const struct lineage__group *g) {
-    Tercet__Pb__PlanGroup *out = allocate_array(1, sizeof *out);
+    Tercet__Pb__PlanGroup *out = tc_calloc(1, sizeof *out);
     tercet__pb__plan_group__init(out);
     out->group_id = g->m.group_id;
     out->holds = g->holds;
@@ -47,7 +40,7 @@ static Tercet__Pb__PlanGroup *describe_group(const struct lineage__group *g) {
     out->base_index = g->m.base_index;
     out->base_chain = g->m.base_chain;
     out->last = g->end;
-    out->next = allocate_array(2, sizeof *out->next);
+    out->next = tc_calloc(2, sizeof *out->next);
     for (size_t i = 0; i < 2 && g->next[i] != 0; i++)
         out->next[out->n_next++] = g->next[i];
     describe_objects(&g->m, out);
@@ -56,7 +49,7 @@ static Tercet__Pb__PlanGroup *describe_group(const struct lineage__group *g) {
 
 void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan) {
     TC_ASSERT(plan->groups == NULL);
-    plan->groups = allocate_array(m->count, sizeof(Tercet__Pb__PlanGroup *));
+    plan->groups = tc_calloc(m->count, sizeof(Tercet__Pb__PlanGroup *));
     for (size_t i = 0; i < m->count; i++)
         if (m->groups[i]->was_read)
             plan->groups[plan->n_groups++] = describe_group(m->groups[i]);
@@ -66,12 +59,12 @@ void lineage_describe(const struct lineage *m, Tercet__Pb__RestorePlan *plan) {
 
 static void load_objects(const Tercet__Pb__PlanGroup *in, struct archive_manifest *a) {
     if (in->snapshot) {
-        a->snapshots = allocate_array(1, sizeof *a->snapshots);
+        a->snapshots = tc_calloc(1, sizeof *a->snapshots);
         a->snapshots[0] = (struct archive_snapshot_ref){
             .index = in->snapshot->index, .chain = in->snapshot->chain, .crc = in->snapshot->crc};
         a->snapshot_count = a->snapshot_cap = 1;
     }
-    a->segments = allocate_array(in->n_segments, sizeof *a->segments);
+    a->segments = tc_calloc(in->n_segments, sizeof *a->segments);
     a->segment_count = a->segment_cap = in->n_segments;
     for (size_t i = 0; i < in->n_segments; i++) {
         const Tercet__Pb__PlanSegment *s = in->segments[i];

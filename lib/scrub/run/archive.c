@@ -1,6 +1,6 @@
 #include "scrub/run/archive_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
 #include "base/minmax.h"
@@ -10,7 +10,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define CLEAN   TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
@@ -278,8 +277,7 @@ static void set_archive_check(struct scrub_run *p, const struct archive_manifest
 
 void scrub__report_archive(struct scrub_run *p, const struct archive_manifest *m) {
     if (p->out->archive == NULL) {
-        p->out->archive = calloc(1, sizeof *p->out->archive);
-        TC_ASSERT(p->out->archive != NULL);
+        p->out->archive = tc_calloc(1, sizeof *p->out->archive);
         tercet__pb__scrub_archive__init(p->out->archive);
     }
     Tercet__Pb__ScrubArchive *a = p->out->archive;
@@ -301,8 +299,7 @@ void scrub__report_archive(struct scrub_run *p, const struct archive_manifest *m
 void scrub__report_archive_problem(struct scrub_run *p, const char *why) {
     if (p->out->archive == NULL || p->out->archive->problem[0])
         return;
-    p->out->archive->problem = strdup(why);
-    TC_ASSERT(p->out->archive->problem != NULL);
+    p->out->archive->problem = tc_strdup(why);
 }
 
 /* Record what was verified. Damaged or unreadable objects are read again by the next run. */

@@ -4,14 +4,13 @@
  * or from the end of its own parents. Splits and merges can lead to one ancestor along several
  * paths, so all ancestors are collected first and each is read once, parents before children.
  */
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/probe.h"
 #include "base/sort.h"
 #include "scrub/run/archive_private.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     ANCESTORS_MAX = 1024,
@@ -82,8 +81,7 @@ static tc_err add_parent(struct ancestry *l, uint64_t group_id, uint64_t end) {
     if (g == NULL) {
         if (l->count == ANCESTORS_MAX)
             return TC_ELIMIT;
-        l->groups = realloc(l->groups, (l->count + 1) * sizeof *l->groups);
-        TC_ASSERT(l->groups != NULL);
+        TC_RESIZE(l->groups, l->count + 1);
         g = &l->groups[l->count];
         *g = (struct ancestor){.end = end};
         l->current_id = group_id;

@@ -1,11 +1,10 @@
 /* Waits until the archive has all writes made to a table so far. All groups are awaited together,
  * so the wait is one archiver interval in total, not one per group. */
-#include "base/assert.h"
+#include "base/array.h"
 #include "engine/archive/tails.h"
 #include "scrub/run/run_private.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     MARK_TRIES_MAX = 20, /* retries cover splits and leader elections */
@@ -29,11 +28,7 @@ static struct awaited *find_or_add_group(struct table_sync *r, uint64_t group_id
     for (size_t i = 0; i < r->count; i++)
         if (r->all[i].group_id == group_id)
             return &r->all[i];
-    if (r->count == r->cap) {
-        r->cap = 2 * r->cap + 16;
-        r->all = realloc(r->all, r->cap * sizeof *r->all);
-        TC_ASSERT(r->all != NULL);
-    }
+    TC_RESERVE(r->all, r->cap, r->count + 1, 16);
     r->all[r->count] = (struct awaited){.group_id = group_id};
     return &r->all[r->count++];
 }

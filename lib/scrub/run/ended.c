@@ -2,6 +2,7 @@
  * merged. They are not trimmed, because no replica is left to compare them with. A group's archive
  * is kept complete while a stream or any restore point in a retention window needs it. After that,
  * only the objects that backups pin are kept. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
@@ -93,8 +94,7 @@ static tc_err list_groups(struct collection *r) {
     struct tc_buf ids = {0};
     tc_err err = scrub_archived_groups(r->env->store, &ids);
     r->count = err == TC_OK ? ids.len / sizeof(uint64_t) : 0;
-    r->at = calloc(r->count + 1, sizeof *r->at);
-    TC_ASSERT(r->at != NULL);
+    r->at = tc_calloc(r->count + 1, sizeof *r->at);
     for (size_t i = 0; i < r->count; i++)
         memcpy(&r->at[i].group_id, ids.data + i * sizeof(uint64_t), sizeof(uint64_t));
     tc_buf_deinit(&ids);

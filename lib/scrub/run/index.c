@@ -3,6 +3,7 @@
  * checksums of the rows that they hold. */
 #include "scrub/run/index_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/sort.h"
@@ -11,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define CLEAN   TERCET__PB__SCRUB_STATE__SCRUB_CLEAN
 #define DAMAGED TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED
@@ -69,8 +69,7 @@ static bool covers_key_space(const struct scrub_side *s) {
 
 static const char *find_side_groups(const struct scrub_nodes *n, uint64_t table_id,
                                     struct scrub_side *s) {
-    s->group = calloc(scrub_nodes_table(n, table_id).count + 1, sizeof *s->group);
-    TC_ASSERT(s->group != NULL);
+    s->group = tc_calloc(scrub_nodes_table(n, table_id).count + 1, sizeof *s->group);
     for (uint64_t group_id = scrub_nodes_next_of_table(n, table_id, 0); group_id;
          group_id = scrub_nodes_next_of_table(n, table_id, group_id)) {
         if (!find_leader(n, group_id, &s->group[s->count]))
@@ -215,9 +214,8 @@ static void list_new_indexes(const struct index_schema *s, uint64_t table_id, st
 }
 
 void scrub_list_indexes(const struct scrub_nodes *n, struct tc_buf *ret_indexes) {
-    struct index_schema *s = calloc(1, sizeof *s);
+    struct index_schema *s = tc_calloc(1, sizeof *s);
     struct tc_map listed = {0};
-    TC_ASSERT(s != NULL);
     for (uint64_t group_id = scrub_nodes_next_group_id(n, 0); group_id;
          group_id = scrub_nodes_next_group_id(n, group_id)) {
         struct scrub_side_group g;
@@ -248,13 +246,11 @@ uint64_t scrub_index_idle(const struct scrub_nodes *n, const struct scrub_global
 Tercet__Pb__ScrubGroup *scrub_check_index(const struct scrub_env *env,
                                           const struct scrub_nodes *nodes,
                                           const struct scrub_global_index *which) {
-    struct scrub_index_run *x = calloc(1, sizeof *x);
-    struct scrub_run *p = calloc(1, sizeof *p);
-    TC_ASSERT(x != NULL && p != NULL);
+    struct scrub_index_run *x = tc_calloc(1, sizeof *x);
+    struct scrub_run *p = tc_calloc(1, sizeof *p);
     p->env = x->env = env;
     x->which = which;
-    p->out = calloc(1, sizeof *p->out);
-    TC_ASSERT(p->out != NULL);
+    p->out = tc_calloc(1, sizeof *p->out);
     tercet__pb__scrub_group__init(p->out);
     p->out->group_id = which->index_table_id;
     p->out->table_id = which->table_id;

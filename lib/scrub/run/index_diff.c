@@ -1,11 +1,9 @@
 /* Finds the individual index rows that differ, given the buckets whose checksums differ. */
 #include "scrub/run/index_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/map.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 enum {
     BUCKETS_MAX = 4, /* buckets examined row by row; the rest are only counted */
@@ -14,8 +12,7 @@ enum {
 
 static void add_keys(struct tc_map *rows, const Tercet__Pb__ScrubIndexReply *m) {
     for (size_t i = 0; i < m->n_keys; i++) {
-        uint64_t *hash = malloc(sizeof *hash);
-        TC_ASSERT(hash != NULL);
+        uint64_t *hash = tc_malloc(sizeof *hash);
         *hash = m->hashes[i];
         free(tc_map_put(rows, proto_slice(m->keys[i]), hash));
     }

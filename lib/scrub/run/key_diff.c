@@ -1,10 +1,8 @@
 #include "scrub/run/run_private.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/map.h"
 #include "base/minmax.h"
-
-#include <stdlib.h>
 
 /* Finds the individual keys that differ, given the buckets whose checksums differ.
  *
@@ -54,9 +52,8 @@ static void keys_deinit(struct keys *k) {
 static void keys_add(struct keys *k, struct tc_slice key, uint64_t hash) {
     if (k->count == k->max) {
         k->max = k->max * 2 + 64;
-        k->keys = realloc(k->keys, k->max * sizeof *k->keys);
-        k->hashes = realloc(k->hashes, k->max * sizeof *k->hashes);
-        TC_ASSERT(k->keys != NULL && k->hashes != NULL);
+        TC_RESIZE(k->keys, k->max);
+        TC_RESIZE(k->hashes, k->max);
     }
     k->keys[k->count] = key;
     k->hashes[k->count++] = hash;

@@ -1,10 +1,8 @@
 #include "scrub/run/run_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/sort.h"
 #include "engine/system/paged_report.h"
-
-#include <stdlib.h>
 
 enum {
     UNREACHABLE_NAMED_MAX = 16,
@@ -42,9 +40,8 @@ static void build_indexes(struct scrub_nodes *n) {
     size_t max = 1;
     for (size_t i = 0; i < n->count; i++)
         max += n->node[i].info ? n->node[i].info->n_replicas : 0;
-    n->by_group = calloc(max, sizeof *n->by_group);
-    n->by_table = calloc(max, sizeof *n->by_table);
-    TC_ASSERT(n->by_group != NULL && n->by_table != NULL);
+    n->by_group = tc_calloc(max, sizeof *n->by_group);
+    n->by_table = tc_calloc(max, sizeof *n->by_table);
     for (size_t i = 0; i < n->count; i++)
         add_replicas(n, &n->node[i]);
     tc_sort(n->by_group, n->replica_count, sizeof *n->by_group, by_group);
@@ -102,8 +99,7 @@ struct scrub_replicas scrub_nodes_table(const struct scrub_nodes *n, uint64_t ta
 /* ---- querying */
 
 static struct scrub_nodes allocate_nodes(size_t max) {
-    const struct scrub_nodes n = {.node = calloc(max + 1, sizeof *n.node)};
-    TC_ASSERT(n.node != NULL);
+    const struct scrub_nodes n = {.node = tc_calloc(max + 1, sizeof *n.node)};
     return n;
 }
 

@@ -1,25 +1,22 @@
 /* Rebuilds a group from the archive alone, either to the end of its log or to a restore point. This
  * serves to recover a group that has lost every replica, and to go back in time. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "core/entry/entry.h"
 #include "engine/archive/positions.h"
 #include "engine/archive/trim.h"
 #include "scrub/run/archive_private.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     NS_PER_MS = 1000000,
 };
 
 struct scrub_run *scrub__run_new(const struct scrub_env *env, uint64_t group_id) {
-    struct scrub_run *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct scrub_run *p = tc_calloc(1, sizeof *p);
     p->env = env;
     p->group_id = group_id;
-    p->out = calloc(1, sizeof *p->out);
-    TC_ASSERT(p->out != NULL);
+    p->out = tc_calloc(1, sizeof *p->out);
     tercet__pb__scrub_group__init(p->out);
     return p;
 }

@@ -1,4 +1,5 @@
 /* Runs the comparison with the other regions, and turns its outcome into the "regions" check. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "core/key/key.h"
 #include "scrub/regions/compare.h"
@@ -39,11 +40,11 @@ static void add_key_finding(struct scrub_run *p, const struct regions_difference
         tc_buf_clear(&text);
         key_append_text(&text, d->key, s->sort_type);
         tc_buf_append_u8(&text, 0);
-        f->item = scrub__dup_text((const char *)text.data);
+        f->item = tc_strdup((const char *)text.data);
         f->key = scrub__dup_bytes(d->key);
-        f->table = scrub__dup_text(s->table);
+        f->table = tc_strdup(s->table);
         if (d->majority != SIZE_MAX)
-            f->repair_from = scrub__dup_text(s->members[d->majority].region);
+            f->repair_from = tc_strdup(s->members[d->majority].region);
     }
     tc_buf_deinit(&text);
 }
@@ -75,7 +76,7 @@ static void report_range(void *user, const struct regions_member *m, struct regi
         p->regions->members[0].region, m->region);
     if (f == NULL)
         return;
-    f->table = scrub__dup_text(p->regions->table);
+    f->table = tc_strdup(p->regions->table);
     f->is_range = true;
     f->key = scrub__dup_bytes(range.start);
     f->end = scrub__dup_bytes(range.end);

@@ -1,10 +1,10 @@
 #include "scrub/run/run_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     TEXT_BYTES_MAX = 512,
@@ -14,15 +14,7 @@ enum {
 static char *format_text(const char *fmt, va_list args) {
     char text[TEXT_BYTES_MAX];
     (void)vsnprintf(text, sizeof text, fmt, args);
-    char *copy = strdup(text);
-    TC_ASSERT(copy != NULL);
-    return copy;
-}
-
-char *scrub__dup_text(const char *text) {
-    char *copy = strdup(text);
-    TC_ASSERT(copy != NULL);
-    return copy;
+    return tc_strdup(text);
 }
 
 static Tercet__Pb__ScrubCheck *find_check(const Tercet__Pb__ScrubGroup *g, const char *name) {
@@ -34,11 +26,11 @@ static Tercet__Pb__ScrubCheck *find_check(const Tercet__Pb__ScrubGroup *g, const
 
 static Tercet__Pb__ScrubCheck *new_check(Tercet__Pb__ScrubGroup *g, const char *name) {
     if (g->checks == NULL)
-        g->checks = calloc(CHECKS_MAX, sizeof(Tercet__Pb__ScrubCheck *));
-    Tercet__Pb__ScrubCheck *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL && g->checks != NULL && g->n_checks < CHECKS_MAX);
+        g->checks = tc_calloc(CHECKS_MAX, sizeof(Tercet__Pb__ScrubCheck *));
+    Tercet__Pb__ScrubCheck *c = tc_calloc(1, sizeof *c);
+    TC_ASSERT(g->n_checks < CHECKS_MAX);
     tercet__pb__scrub_check__init(c);
-    c->name = scrub__dup_text(name);
+    c->name = tc_strdup(name);
     c->why = NULL;
     g->checks[g->n_checks++] = c;
     return c;
@@ -66,12 +58,11 @@ Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *ch
     if (g->n_findings >= SCRUB_FINDINGS_MAX)
         return NULL;
     if (g->findings == NULL)
-        g->findings = calloc(SCRUB_FINDINGS_MAX, sizeof(Tercet__Pb__ScrubFinding *));
-    Tercet__Pb__ScrubFinding *f = calloc(1, sizeof *f);
-    TC_ASSERT(f != NULL && g->findings != NULL);
+        g->findings = tc_calloc(SCRUB_FINDINGS_MAX, sizeof(Tercet__Pb__ScrubFinding *));
+    Tercet__Pb__ScrubFinding *f = tc_calloc(1, sizeof *f);
     tercet__pb__scrub_finding__init(f);
-    f->check = scrub__dup_text(check);
-    f->copy = scrub__dup_text(copy);
+    f->check = tc_strdup(check);
+    f->copy = tc_strdup(copy);
     va_list args;
     va_start(args, fmt);
     f->what = format_text(fmt, args);
@@ -109,8 +100,7 @@ ProtobufCBinaryData scrub__dup_bytes(struct tc_slice s) {
     ProtobufCBinaryData b = {.len = s.len, .data = NULL};
     if (s.len == 0)
         return b;
-    b.data = malloc(s.len);
-    TC_ASSERT(b.data != NULL);
+    b.data = tc_malloc(s.len);
     memcpy(b.data, s.data, s.len);
     return b;
 }

@@ -75,7 +75,6 @@ void scrub__set_check(struct scrub_run *p, const char *name, Tercet__Pb__ScrubSt
 Tercet__Pb__ScrubFinding *scrub__add_finding(struct scrub_run *p, const char *check,
                                              const char *copy, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
-char *scrub__dup_text(const char *text);
 ProtobufCBinaryData scrub__dup_bytes(struct tc_slice s);
 /* Return true if the check ran and found no damage. */
 bool scrub__is_clean(const struct scrub_run *p, const char *name);

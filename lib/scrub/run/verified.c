@@ -1,9 +1,7 @@
 /* Records, for each group, which archive objects were verified recently. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/map.h"
 #include "scrub/run/run_private.h"
-
-#include <stdlib.h>
 
 struct scrub_verified {
     uint64_t again_ms;
@@ -11,8 +9,7 @@ struct scrub_verified {
 };
 
 struct scrub_verified *scrub_verified_new(uint64_t again_ms) {
-    struct scrub_verified *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct scrub_verified *s = tc_calloc(1, sizeof *s);
     s->again_ms = again_ms;
     return s;
 }
@@ -61,8 +58,7 @@ void scrub__set_verified(const struct scrub_run *p, const struct scrub_verified_
     scrub_verified_forget(s, p->group_id);
     if (known->since_ms == 0)
         return;
-    struct scrub_verified_prefix *k = malloc(sizeof *k);
-    TC_ASSERT(k != NULL);
+    struct scrub_verified_prefix *k = tc_malloc(sizeof *k);
     *k = *known;
     tc_map_put(&s->groups, tc_map_u64_key(&p->group_id), k);
 }

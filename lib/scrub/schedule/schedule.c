@@ -1,12 +1,11 @@
 #include "scrub/schedule/schedule.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/map.h"
 #include "base/sort.h"
-
-#include <stdlib.h>
 
 enum urgency {
     NOT_DUE,
@@ -44,8 +43,7 @@ struct scrub_schedule {
 };
 
 struct scrub_schedule *scrub_schedule_new(const struct scrub_schedule_config *config) {
-    struct scrub_schedule *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct scrub_schedule *s = tc_calloc(1, sizeof *s);
     s->config = *config;
     return s;
 }
@@ -70,8 +68,7 @@ void scrub_schedule_free(struct scrub_schedule *s) {
 static struct record *find_or_add(struct scrub_schedule *s, uint64_t id) {
     struct record *r = tc_map_get(&s->records, tc_map_u64_key(&id));
     if (r == NULL) {
-        r = calloc(1, sizeof *r);
-        TC_ASSERT(r != NULL);
+        r = tc_calloc(1, sizeof *r);
         r->id = id;
         tc_map_put(&s->records, tc_map_u64_key(&id), r);
     }

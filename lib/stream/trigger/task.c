@@ -1,12 +1,11 @@
 #include "stream/trigger/task.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/backoff.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "stream/trigger/filter.h"
-
-#include <stdlib.h>
 
 enum {
     BACKOFF_MS_FIRST = 100,
@@ -46,8 +45,7 @@ static void enqueue(struct trigger_task *t, struct trigger_record r) {
     struct tc_arena arena = {0};
     r.json = trigger_respell_identity(r.json, &arena);
     if (passes_filters(t->config.definition, r.json)) {
-        uint8_t *copy = malloc(r.json.len);
-        TC_ASSERT(copy != NULL);
+        uint8_t *copy = tc_malloc(r.json.len);
         r.json.data = memcpy(copy, r.json.data, r.json.len);
         tc_buf_append(&t->queue, &r, sizeof r);
         t->queued_bytes += record_bytes(&r);

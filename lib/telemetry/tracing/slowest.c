@@ -1,12 +1,12 @@
 #include "telemetry/tracing/slowest.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
 #include "proto/arena.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 #define S_NS      UINT64_C(1000000000)
 #define MINUTE_NS (60 * S_NS)
@@ -24,8 +24,7 @@ struct tracing_slowest {
 };
 
 struct tracing_slowest *tracing_slowest_new(void) {
-    struct tracing_slowest *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct tracing_slowest *s = tc_calloc(1, sizeof *s);
     pthread_mutex_init(&s->lock, NULL);
     return s;
 }

@@ -1,9 +1,8 @@
 #include "telemetry/tracing/tracing.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
-
-#include <stdlib.h>
 
 void tracing_deinit(struct tracing *t) {
     free(t->more);
@@ -31,8 +30,8 @@ static struct tracing_entry *more_entries(struct tracing *t) {
     struct tracing_entry *more = __atomic_load_n(&t->more, __ATOMIC_ACQUIRE);
     if (more)
         return more;
-    struct tracing_entry *mine = malloc((TRACING_STEPS_MAX - TRACING_INLINE_STEPS) * sizeof *mine);
-    TC_ASSERT(mine != NULL);
+    struct tracing_entry *mine =
+        tc_malloc((TRACING_STEPS_MAX - TRACING_INLINE_STEPS) * sizeof *mine);
     if (__atomic_compare_exchange_n(&t->more, &more, mine, /* weak= */ false, __ATOMIC_ACQ_REL,
                                     __ATOMIC_ACQUIRE))
         return mine;
@@ -97,8 +96,7 @@ static void *place(char **cursor, const void *data, size_t len) {
 }
 
 struct tracing *tracing_copy(const struct tracing *t) {
-    struct tracing *copy = malloc(tracing_copy_bytes(t));
-    TC_ASSERT(copy != NULL);
+    struct tracing *copy = tc_malloc(tracing_copy_bytes(t));
     char *cursor = (char *)(copy + 1);
     *copy = *t;
     copy->more = t->more ? place(&cursor, t->more, more_bytes(t)) : NULL;

@@ -1,5 +1,6 @@
 #include "telemetry/traffic/history.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/histogram.h"
 #include "base/list.h"
@@ -8,7 +9,6 @@
 #include "proto/arena.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 enum {
     NAME_BYTES_MAX = 255,
@@ -35,8 +35,7 @@ struct traffic {
 };
 
 static struct series *series_new(uint64_t since_s) {
-    struct series *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct series *s = tc_calloc(1, sizeof *s);
     tc_list_init(&s->link);
     s->since_s = since_s;
     for (size_t i = 0; i < TRAFFIC_PERIODS; i++)
@@ -62,8 +61,7 @@ static void series_add(struct series *s, const struct traffic_event *event, uint
 }
 
 struct traffic *traffic_new(uint64_t mono_ms) {
-    struct traffic *t = calloc(1, sizeof *t);
-    TC_ASSERT(t != NULL);
+    struct traffic *t = tc_calloc(1, sizeof *t);
     t->started_mono_ms = mono_ms;
     pthread_mutex_init(&t->lock, NULL);
     t->total = series_new(0);

@@ -1,10 +1,8 @@
 /* Converts CSV rows to items. */
 #include "transfer/format/csv_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/encode.h"
-
-#include <stdlib.h>
 
 const char *transfer_csv_extend(struct transfer_csv_config *config,
                                 const struct transfer_csv_options *options) {
@@ -33,8 +31,7 @@ const char *transfer_csv_extend(struct transfer_csv_config *config,
 
 struct transfer_csv *transfer_csv_new(struct transfer_text *text,
                                       const struct transfer_csv_config *config) {
-    struct transfer_csv *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct transfer_csv *c = tc_calloc(1, sizeof *c);
     c->text = text;
     c->config = *config;
     return c;

@@ -1,11 +1,10 @@
 /* Derives the names and types of the columns from the header's cells, which are called headings. */
 #include "transfer/format/csv_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sort.h"
 #include "base/utf8.h"
-
-#include <stdlib.h>
 
 struct heading {
     struct tc_slice name; /* valid until the next read_heading */
@@ -151,8 +150,7 @@ static int compare_columns(const void *left, const void *right) {
 }
 
 static tc_err check_columns(struct transfer_csv *c) {
-    struct csv_column *sorted = calloc(c->column_count + 1, sizeof *sorted);
-    TC_ASSERT(sorted != NULL);
+    struct csv_column *sorted = tc_calloc(c->column_count + 1, sizeof *sorted);
     tc_err err = TC_OK;
     for (size_t i = 0; i < c->column_count; i++) {
         sorted[i] = c->columns[i];
@@ -175,8 +173,7 @@ tc_err csv__set_columns(struct transfer_csv *c) {
     while (!c->config.names && c->column_count > 0 &&
            read_heading(c, c->column_count - 1).name.len == 0)
         c->column_count--;
-    c->columns = calloc(c->column_count + 1, sizeof *c->columns);
-    TC_ASSERT(c->columns != NULL);
+    c->columns = tc_calloc(c->column_count + 1, sizeof *c->columns);
     tc_buf_reserve(&c->names, 2 * c->content.len + 1);
     for (size_t i = 0; i < c->column_count && !csv__is_canceled(c); i++)
         set_column(c, i);

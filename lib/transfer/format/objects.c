@@ -1,5 +1,6 @@
 #include "transfer/format/objects.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "transfer/format/json_document.h"
 #include "transfer/format/json_members.h"
@@ -8,7 +9,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     LISTS_MAX = 8,                 /* nested arrays around a row or a document */
@@ -46,8 +46,7 @@ struct transfer_objects {
 
 struct transfer_objects *transfer_objects_new(struct transfer_text *text,
                                               const struct transfer_objects_config *config) {
-    struct transfer_objects *o = calloc(1, sizeof *o);
-    TC_ASSERT(o != NULL);
+    struct transfer_objects *o = tc_calloc(1, sizeof *o);
     o->config = *config;
     o->frames[0].part = config->rows_only ? TRANSFER_PART_ROWS : TRANSFER_PART_LIST;
     o->table_was_named = config->source_table != NULL;

@@ -1,8 +1,8 @@
 #include "transfer/io/compression.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
-#include <stdlib.h>
 #include <zlib.h>
 #include <zstd.h>
 
@@ -19,8 +19,8 @@ struct transfer_pack {
 };
 
 struct transfer_pack *transfer_pack_new(enum transfer_codec codec, int level) {
-    struct transfer_pack *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL && codec != TRANSFER_ANY);
+    struct transfer_pack *p = tc_calloc(1, sizeof *p);
+    TC_ASSERT(codec != TRANSFER_ANY);
     p->codec = codec;
     if (codec == TRANSFER_GZIP)
         TC_ASSERT(deflateInit2(&p->gzip, level ? level : Z_DEFAULT_COMPRESSION, Z_DEFLATED,

@@ -1,5 +1,6 @@
 #include "transfer/io/place.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/encode.h"
 #include "transfer/layout.h"
@@ -267,8 +268,8 @@ static const char *file_error_text(struct transfer_source *s) {
 
 struct transfer_source *transfer_file_new(struct transfer_place *place, const char *name,
                                           size_t piece_bytes) {
-    struct file *f = calloc(1, sizeof *f);
-    TC_ASSERT(f != NULL && strlen(name) < sizeof f->name);
+    struct file *f = tc_calloc(1, sizeof *f);
+    TC_ASSERT(strlen(name) < sizeof f->name);
     f->source = (struct transfer_source){.read = read_file, .why = file_error_text};
     f->place = place;
     f->piece_bytes = piece_bytes ? piece_bytes : PIECE_BYTES;

@@ -3,6 +3,7 @@
  * process changes the tree concurrently. */
 #include "transfer/io/place.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 
@@ -392,8 +393,7 @@ tc_err transfer_place_dir(const char *path, bool create, struct transfer_place *
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return errno == ENOENT ? TC_ENOTFOUND : errno == EACCES ? TC_EAUTH : TC_EIO;
-    struct place_dir *d = calloc(1, sizeof *d);
-    TC_ASSERT(d != NULL);
+    struct place_dir *d = tc_calloc(1, sizeof *d);
     *d = (struct place_dir){.place = {.ops = &OPS}, .root = fd, .open = -1};
     *ret_place = &d->place;
     return TC_OK;

@@ -1,11 +1,11 @@
 /* A place backed by an S3 bucket. */
 #include "transfer/io/place.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     DELAY_FIRST_MS = 100,
@@ -168,8 +168,7 @@ struct transfer_place *transfer_place_store(struct objstore *store) {
         .free = free_place,
         .require = require_terms,
     };
-    struct place_store *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct place_store *s = tc_calloc(1, sizeof *s);
     s->place.ops = &OPS;
     s->store = store;
     return &s->place;

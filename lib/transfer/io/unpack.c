@@ -1,8 +1,8 @@
 #include "transfer/io/compression.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
-#include <stdlib.h>
 #include <zlib.h>
 #include <zstd.h>
 #include <zstd_errors.h>
@@ -172,15 +172,14 @@ static const char *unpack_error_text(struct transfer_source *s) {
 
 struct transfer_source *transfer_unpack_new(struct transfer_source *from,
                                             enum transfer_codec codec) {
-    struct unpack *u = calloc(1, sizeof *u);
-    TC_ASSERT(u != NULL);
+    struct unpack *u = tc_calloc(1, sizeof *u);
     *u = (struct unpack){.source = {.read = read_unpacked, .why = unpack_error_text},
                          .from = from,
                          .codec = codec,
-                         .piece = malloc(PIECE_BYTES),
+                         .piece = tc_malloc(PIECE_BYTES),
                          .zstd = ZSTD_createDCtx(),
                          .why = ""};
-    TC_ASSERT(u->piece != NULL && u->zstd != NULL);
+    TC_ASSERT(u->zstd != NULL);
     TC_ASSERT(inflateInit2(&u->gzip, GZIP_WINDOW) == Z_OK);
     TC_ASSERT(
         !ZSTD_isError(ZSTD_DCtx_setParameter(u->zstd, ZSTD_d_windowLogMax, ZSTD_WINDOW_LOG_MAX)));

@@ -1,12 +1,9 @@
 /* The reader's entry points. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "transfer/ion/ion_private.h"
 
-#include <stdlib.h>
-
 struct transfer_ion *transfer_ion_new(struct transfer_source *from, enum transfer_ion_mode mode) {
-    struct transfer_ion *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct transfer_ion *r = tc_calloc(1, sizeof *r);
     r->from = from;
     r->mode = mode;
     r->line = r->record_line = 1;

@@ -1,5 +1,6 @@
 #include "telemetry/availability/reporter/reporter.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "daemon/discovery.h"
@@ -11,7 +12,6 @@
 #include "rpc/unary.h"
 #include "telemetry/availability/tally/tally.h"
 
-#include <stdlib.h>
 #include <sys/random.h>
 
 #define MS_NS UINT64_C(1000000)
@@ -172,8 +172,7 @@ tc_err availability_reporter_start(const struct availability_reporter_config *co
     *ret_reporter = NULL;
     if (config->scrubbers->count == 0)
         return TC_OK;
-    struct availability_reporter *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct availability_reporter *r = tc_calloc(1, sizeof *r);
     ssize_t got = getrandom(&r->next_id, sizeof r->next_id, 0);
     TC_ASSERT(got == (ssize_t)sizeof r->next_id);
     r->config = *config;

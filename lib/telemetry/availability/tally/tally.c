@@ -1,10 +1,9 @@
 #include "telemetry/availability/tally/tally.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sort.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-()"
 #define COUNT_MAX    (UINT64_C(1) << 43) /* can be multiplied by a million in 64 bits */
@@ -55,8 +54,7 @@ static struct row *find_row(struct availability_tally *t, const char *source, st
     struct row *r = tc_map_get(&t->rows, tc_slice(key, len));
     if (r != NULL || !may_create)
         return r;
-    r = calloc(1, sizeof *r + len + 1);
-    TC_ASSERT(r != NULL);
+    r = tc_calloc(1, sizeof *r + len + 1);
     memcpy(r->names, key, len);
     r->table = r->names + source_len + 1;
     (void)tc_map_put(&t->rows, tc_slice(key, len), r);
@@ -186,8 +184,7 @@ void availability_tally_pack(const struct availability_tally *t, bool as_totals,
     head.damaged_reports = t->damaged_reports;
     proto_append(out, &head.base);
 
-    void **rows = (void **)calloc(t->rows.count + 1, sizeof *rows);
-    TC_ASSERT(rows != NULL);
+    void **rows = tc_calloc(t->rows.count + 1, sizeof *rows);
     struct tc_slice key;
     size_t count = 0;
     for (size_t at = 0; tc_map_next(&t->rows, &at, &key, &rows[count]);)
