@@ -2,10 +2,8 @@
  * background maintenance. */
 #include "archiver/shell_offers_private.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "env/posix/posix.h"
-
-#include <stdlib.h>
 
 #define MAINTAIN_INTERVAL_NS UINT64_C(1000000000)
 #define MAINTAIN_BUDGET_NS   UINT64_C(500000000) /* then queued offers are served again */
@@ -21,11 +19,7 @@ struct deferred {
 
 void offers__defer(struct offers *o, struct rpc_conn *conn, uint64_t id,
                    const Tercet__Pb__SegmentOffer *m) {
-    if (o->deferred_count == o->deferred_cap) {
-        o->deferred_cap = o->deferred_cap ? o->deferred_cap * 2 : 64;
-        o->deferred = realloc(o->deferred, o->deferred_cap * sizeof *o->deferred);
-        TC_ASSERT(o->deferred != NULL);
-    }
+    TC_RESERVE(o->deferred, o->deferred_cap, o->deferred_count + 1, 64);
     uint64_t now_ns = daemon_now_ns();
     if (o->deferred_count == 0)
         o->flush_ns = now_ns + o->bundle_wait_ns;

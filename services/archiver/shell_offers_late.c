@@ -7,12 +7,11 @@
  * seconds, so a group that stops sending offers has been deleted or uses another archiver.
  */
 #include "archiver/shell_offers_private.h"
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "daemon/daemon.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define FORGET_AFTER_NS (UINT64_C(120) * 1000000000)
 #define LOG_INTERVAL_NS (UINT64_C(60) * 1000000000)
@@ -30,8 +29,7 @@ static struct late *mark_late(struct offers *o, uint64_t group_id, const char *w
     struct late *l = tc_map_get(&o->late.groups, tc_map_u64_key(&group_id));
     uint64_t now_ns = daemon_now_ns();
     if (l == NULL) {
-        l = calloc(1, sizeof *l);
-        TC_ASSERT(l != NULL);
+        l = tc_calloc(1, sizeof *l);
         l->since_ns = now_ns;
         (void)tc_map_put(&o->late.groups, tc_map_u64_key(&group_id), l);
     }

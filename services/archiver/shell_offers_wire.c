@@ -1,12 +1,11 @@
 /* Converts between the messages of archive.proto and the intake's structs. */
 #include "archiver/shell_offers_private.h"
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "proto/bytes.h"
 #include "rpc/message.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static bool encode_entries(const Tercet__Pb__SegmentOffer *m, struct tc_buf *entries) {
     for (size_t i = 0; i < m->n_entries; i++) {
@@ -107,10 +106,9 @@ enum {
 
 void offers__respond_page(struct rpc_conn *conn, uint64_t id, struct tc_slice entries) {
     Tercet__Pb__SegmentReply reply = TERCET__PB__SEGMENT_REPLY__INIT;
-    Tercet__Pb__LogEntry *all = calloc(PAGE_ENTRIES_MAX, sizeof *all);
-    Tercet__Pb__LogEntry **pointers = calloc(PAGE_ENTRIES_MAX, sizeof(Tercet__Pb__LogEntry *));
+    Tercet__Pb__LogEntry *all = tc_calloc(PAGE_ENTRIES_MAX, sizeof *all);
+    Tercet__Pb__LogEntry **pointers = tc_calloc(PAGE_ENTRIES_MAX, sizeof(Tercet__Pb__LogEntry *));
     struct archive_entry e;
-    TC_ASSERT(all != NULL && pointers != NULL);
     while (reply.n_entries < PAGE_ENTRIES_MAX && archive_entry_next(&entries, &e)) {
         Tercet__Pb__LogEntry *to = &all[reply.n_entries];
         tercet__pb__log_entry__init(to);

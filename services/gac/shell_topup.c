@@ -1,12 +1,10 @@
 #include "shell_topup.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "daemon/worker.h"
 #include "proto/common.pb-c.h"
 #include "proto/gac.pb-c.h"
 #include "rpc/message.h"
-
-#include <stdlib.h>
 
 enum {
     TABLES_PER_REPORT_MAX = 4096,
@@ -62,8 +60,7 @@ static struct topup_table *find_table(struct topup *t, uint64_t table_id) {
     struct topup_table *table = tc_map_get(&t->tables, tc_map_u64_key(&table_id));
     if (table || t->tables.count >= t->tables_max)
         return table;
-    table = calloc(1, sizeof *table);
-    TC_ASSERT(table != NULL);
+    table = tc_calloc(1, sizeof *table);
     table->table_id = table_id;
     tc_map_put(&t->tables, tc_map_u64_key(&table_id), table);
     return table;
@@ -152,9 +149,8 @@ static void handle_demand(struct topup *t, const char *router, const Tercet__Pb_
 
 static void serve_report(struct topup *t, struct rpc_conn *conn, uint64_t id,
                          const Tercet__Pb__TopUpRequest *request) {
-    struct share *shares = calloc(request->n_tables + 1, sizeof *shares);
-    Tercet__Pb__TableShare **list = calloc(request->n_tables + 1, sizeof(void *));
-    TC_ASSERT(shares != NULL && list != NULL);
+    struct share *shares = tc_calloc(request->n_tables + 1, sizeof *shares);
+    Tercet__Pb__TableShare **list = tc_calloc(request->n_tables + 1, sizeof(void *));
     uint64_t now_ns = daemon_now_ns();
     pthread_mutex_lock(&t->lock);
     forget_idle_tables(t, now_ns);

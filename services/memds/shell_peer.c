@@ -1,13 +1,12 @@
 /* Synchronization rounds: at each interval, the records that differ are fetched from each peer. */
 #include "memds/shell_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/period.h"
 #include "proto/common.pb-c.h"
 #include "proto/memds.pb-c.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 /* Storage nodes push to every memds, so rounds only repair losses. While they find none, they are
  * less frequent. */
@@ -34,8 +33,7 @@ static void on_sync_response(void *user, const struct rpc_reply *reply) {
 }
 
 static struct shell_sync_request *new_request(struct shell_peer *peer, struct tc_slice prefix) {
-    struct shell_sync_request *ask = calloc(1, sizeof *ask + prefix.len);
-    TC_ASSERT(ask != NULL);
+    struct shell_sync_request *ask = tc_calloc(1, sizeof *ask + prefix.len);
     ask->event.ask = ask;
     ask->peer = peer;
     ask->prefix_len = prefix.len;

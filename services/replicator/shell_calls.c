@@ -2,6 +2,7 @@
  * workers of their lane. */
 #include "shell.h"
 
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "proto/checksum.h"
 #include "replicator/rules/rights.h"
@@ -12,7 +13,6 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     REQUEST_BYTES_MAX = 4 << 20,
@@ -190,8 +190,7 @@ static void check_call(struct shell *s, struct shell_event *event) {
 void shell_accept_call(void *shell, struct rpc_call *call, struct tc_slice payload) {
     struct shell *s = shell;
     const uint32_t left_ms = rpc_call_deadline_ms(call);
-    struct served_call *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct served_call *c = tc_malloc(sizeof *c);
     *c = (struct served_call){
         .event.run = check_call,
         .shell = s,

@@ -1,6 +1,7 @@
 /* The functions of global_env that stay within the cluster. */
 #include "shell.h"
 
+#include "base/alloc.h"
 #include "base/hash.h"
 #include "cluster/admit/admit.h"
 #include "cluster/route/route.h"
@@ -60,8 +61,7 @@ static void on_group_reply(struct route_call *route, tc_err err, const ProtobufC
 static void call_group(void *shell, uint64_t table_id, const Tercet__Pb__GroupRequest *request,
                        global_group_done *done, void *arg) {
     struct shell *s = shell;
-    struct group_call *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct group_call *c = tc_malloc(sizeof *c);
     *c = (struct group_call){.event.run = finish_group_call, .done = done, .arg = arg};
     const Tercet__Pb__GroupRequest *copy = proto_arena_copy(&c->arena, &request->base);
     c->route = (struct route_call){.kind = ROUTE_GLOBAL,
@@ -101,8 +101,7 @@ static bool admits(void *shell, const Tercet__Pb__TableDescriptor *d) {
     struct shell *s = shell;
     struct limit *limit = tc_map_get(&s->limits, tc_map_u64_key(&d->table_id));
     if (limit == NULL) {
-        limit = calloc(1, sizeof *limit);
-        TC_ASSERT(limit != NULL);
+        limit = tc_calloc(1, sizeof *limit);
         (void)tc_map_put(&s->limits, tc_map_u64_key(&d->table_id), limit);
     }
     if (limit->table == NULL || limit->table->version != d->version) {

@@ -7,11 +7,11 @@
  * delay the next. */
 #include "shell.h"
 
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "proto/checksum.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     ADDRESSES_MAX = 64,
@@ -191,8 +191,7 @@ static void on_reply(void *user, const struct rpc_reply *reply) {
 }
 
 static struct peer_call *new_call(struct shell *s, struct peer *p) {
-    struct peer_call *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct peer_call *c = tc_malloc(sizeof *c);
     *c = (struct peer_call){
         .event.run = finish_call, .shell = s, .peer = p, .sent_ms = shell_now_ms()};
     if (p)
@@ -297,8 +296,7 @@ static void close_peer(struct peer *p) {
 
 static struct peer *open_peer(struct shell *s, const struct system_record *r) {
     const ProtobufCMessageDescriptor *type = &tercet__pb__region_record__descriptor;
-    struct peer *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct peer *p = tc_calloc(1, sizeof *p);
     p->refs = 1;
     p->packed = tc_arena_dup(&p->arena, r->data);
     p->record = proto_arena_unpack(&p->arena, type, r->data);

@@ -1,10 +1,9 @@
 #include "shell_credentials.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "http/sigv4/key_list.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 enum {
@@ -75,8 +74,7 @@ static tc_err add_canary(struct credentials *c, const char *text, struct tc_buf 
 tc_err credentials_load(struct credentials **newest, const struct router_options *o,
                         struct tc_buf *ret_why) {
     const char *text = o->credentials, *file = o->credentials_file;
-    struct credentials *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct credentials *c = tc_calloc(1, sizeof *c);
     tc_err err = TC_OK;
     if (file[0])
         err = read_file(file, &c->text);

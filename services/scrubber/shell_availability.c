@@ -1,9 +1,7 @@
 #include "scrubber/shell_availability.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "telemetry/availability/archive/archive.h"
-
-#include <stdlib.h>
 
 enum {
     CALLS_MAX = 128,
@@ -77,8 +75,7 @@ static uint64_t serve_calls(void *user, void **entries, size_t count, uint64_t n
 }
 
 static void enqueue_call(struct availability *a, struct queued_call call) {
-    struct queued_call *q = malloc(sizeof *q);
-    TC_ASSERT(q != NULL);
+    struct queued_call *q = tc_malloc(sizeof *q);
     *q = call;
     tc_err err = a->worker ? daemon_worker_post(a->worker, q) : TC_ENOTFOUND;
     if (err != TC_OK) {

@@ -1,13 +1,12 @@
 #include "scrubber/shell_board_private.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "base/map.h"
 #include "daemon/daemon.h"
 #include "daemon/worker.h"
 #include "proto/bytes.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     GAUGE_UPDATES_PER_RUN = 100,
@@ -16,8 +15,7 @@ enum {
 const char *const board_depth_names[BOARD_DEPTHS] = {"quick", "deep"};
 
 struct board *board_new(struct scrubber_metrics *metrics) {
-    struct board *b = calloc(1, sizeof *b);
-    TC_ASSERT(b != NULL);
+    struct board *b = tc_calloc(1, sizeof *b);
     pthread_mutex_init(&b->lock, NULL);
     b->metrics = metrics;
     b->job.kind = "";
@@ -61,11 +59,7 @@ static struct board_row *find_or_add(struct board *b, uint64_t group_id) {
     size_t i = lower_bound(b, group_id);
     if (i < b->count && b->rows[i].group_id == group_id)
         return &b->rows[i];
-    if (b->count == b->max) {
-        b->max = b->max * 2 + 64;
-        b->rows = realloc(b->rows, b->max * sizeof *b->rows);
-        TC_ASSERT(b->rows != NULL);
-    }
+    TC_RESERVE(b->rows, b->max, b->count + 1, 64);
     memmove(&b->rows[i + 1], &b->rows[i], (b->count - i) * sizeof *b->rows);
     b->rows[i] = (struct board_row){.group_id = group_id};
     b->count++;
@@ -309,8 +303,7 @@ void board_run_end(struct board *b, enum scrub_depth depth, uint64_t mark) {
 void board_pack(struct board *b, uint64_t group_id, struct tc_buf *ret_reply) {
     Tercet__Pb__ScrubRunReply reply = TERCET__PB__SCRUB_RUN_REPLY__INIT;
     pthread_mutex_lock(&b->lock);
-    reply.groups = calloc(BOARD_DEPTHS * b->count + 1, sizeof(Tercet__Pb__ScrubGroup *));
-    TC_ASSERT(reply.groups != NULL);
+    reply.groups = tc_calloc(BOARD_DEPTHS * b->count + 1, sizeof(Tercet__Pb__ScrubGroup *));
     for (size_t i = 0; i < b->count; i++)
         for (int d = 0; d < BOARD_DEPTHS; d++)
             if (b->rows[i].last[d] && (group_id == 0 || b->rows[i].group_id == group_id))

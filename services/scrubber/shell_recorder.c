@@ -1,6 +1,6 @@
 #include "scrubber/shell_recorder.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
@@ -17,7 +17,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define MS_NS INT64_C(1000000)
 
@@ -83,8 +82,7 @@ static void find_nodes(struct recorder *m) {
 static struct restore_points_node describe_node(struct recorder *m, const struct scrub_node *node) {
     struct restore_points_node *n = tc_map_get(&m->known, tc_slice_str(node->addr));
     if (n == NULL) {
-        n = calloc(1, sizeof *n);
-        TC_ASSERT(n != NULL);
+        n = tc_calloc(1, sizeof *n);
         tc_map_put(&m->known, tc_slice_str(node->addr), n);
     }
     n->archived_ms = node->info ? node->info->archived_ms : 0;
@@ -100,9 +98,8 @@ static struct restore_points_node describe_node(struct recorder *m, const struct
 /* Query the nodes, and return the restore point that their responses prove, or 0. */
 static uint64_t query_nodes(struct recorder *m, struct scrub_nodes *ret_nodes, bool *ret_is_idle) {
     size_t count = m->stores.count;
-    struct scrub_node *nodes = calloc(count + 1, sizeof *nodes);
-    struct restore_points_node *reports = calloc(count + 1, sizeof *reports);
-    TC_ASSERT(nodes != NULL && reports != NULL);
+    struct scrub_node *nodes = tc_calloc(count + 1, sizeof *nodes);
+    struct restore_points_node *reports = tc_calloc(count + 1, sizeof *reports);
     for (size_t i = 0; i < count; i++)
         nodes[i].addr = m->stores.addrs[i];
     Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
@@ -286,8 +283,7 @@ tc_err recorder_start(const struct run_config *config, struct recorder **ret_rec
         daemon_metric_set(config->metrics->moment_seconds, -1000 * MS_NS);
         return TC_OK;
     }
-    struct recorder *m = calloc(1, sizeof *m);
-    TC_ASSERT(m != NULL);
+    struct recorder *m = tc_calloc(1, sizeof *m);
     m->config = *config;
     m->newest_ms = posix_wall_ms();
     m->stop_token = stop_token_new();

@@ -1,13 +1,11 @@
 #include "scrubber/shell_records.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cluster/catalog/reshape.h"
 #include "daemon/worker.h"
 #include "proto/common.pb-c.h"
 #include "proto/system.pb-c.h"
 #include "proto/table.pb-c.h"
-
-#include <stdlib.h>
 
 static void forget_global_tables(struct records *r) {
     struct tc_slice key;
@@ -26,8 +24,7 @@ static tc_err list_global_tables(struct records *r, const struct catalog_records
     for (size_t i = 0; i < tables.count; i++) {
         const Tercet__Pb__TableDescriptor *d = tables.at[i];
         if (d->global) {
-            char *name = strdup(d->name);
-            TC_ASSERT(name != NULL);
+            char *name = tc_strdup(d->name);
             free(tc_map_put(&r->global_tables, tc_map_u64_key(&d->table_id), name));
         }
     }

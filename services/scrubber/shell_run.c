@@ -1,12 +1,11 @@
 #include "scrubber/shell_run.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "daemon/worker.h"
 #include "rpc/message.h"
 #include "scrubber/shell_verify.h"
 #include "scrubber/shell_work.h"
 
-#include <stdlib.h>
 #include <time.h>
 
 struct scrub_request {
@@ -152,8 +151,7 @@ static void run_free(struct run *r) {
 }
 
 tc_err run_start(const struct run_config *config, struct run **ret_run) {
-    struct run *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct run *r = tc_calloc(1, sizeof *r);
     tc_err err = work_init(&r->work, config);
     if (err != TC_OK) {
         free(r);

@@ -1,6 +1,6 @@
 #include "scrubber/shell_share.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/hash.h"
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
@@ -8,8 +8,6 @@
 #include "daemon/periodic.h"
 #include "daemon/rpc/stop_token.h"
 #include "env/posix/posix.h"
-
-#include <stdlib.h>
 
 enum {
     ARENA_BYTES = 4 << 20,
@@ -149,8 +147,7 @@ tc_err share_start(const struct run_config *config, const struct recorder *recor
                    struct share **ret_share) {
     if (recorder == NULL)
         return TC_OK;
-    struct share *s = malloc(sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct share *s = tc_malloc(sizeof *s);
     *s = (struct share){.config = *config,
                         .recorder = recorder,
                         .stop_token = stop_token_new(),

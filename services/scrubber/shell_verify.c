@@ -1,6 +1,6 @@
 #include "scrubber/shell_verify_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "daemon/periodic.h"
@@ -10,7 +10,6 @@
 #include "scrubber/shell_share.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 struct verifier {
     struct work work; /* must be first: the env callbacks cast its address to the verifier */
@@ -103,8 +102,7 @@ static tc_err make_directory(struct verifier *v, const char *parent) {
 }
 
 tc_err verifier_start(const struct run_config *config, struct verifier **ret_verifier) {
-    struct verifier *v = calloc(1, sizeof *v);
-    TC_ASSERT(v != NULL);
+    struct verifier *v = tc_calloc(1, sizeof *v);
     tc_err err = work_init(&v->work, config);
     if (err != TC_OK) {
         free(v);

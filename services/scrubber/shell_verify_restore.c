@@ -1,5 +1,5 @@
 /* One test restore, and the recording of its result. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/hash.h"
 #include "proto/bytes.h"
 #include "restore/history/history.h"
@@ -9,7 +9,6 @@
 #include "scrubber/shell_verify_private.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     REPLAN_AFTER_MS = 3600000, /* after this long, tercet-backup tries to make a new restore plan */
@@ -23,8 +22,7 @@ struct result {
 };
 
 static void set_text(char **field, const char *text) {
-    char *copy = strdup(text);
-    TC_ASSERT(copy != NULL);
+    char *copy = tc_strdup(text);
     if (*field != protobuf_c_empty_string)
         free(*field);
     *field = copy;

@@ -1,4 +1,5 @@
 /* Lists the backups and recovery windows, and computes when each is due for a test restore. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sort.h"
 #include "proto/bytes.h"
@@ -7,7 +8,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     NAME_BYTES = 21,
@@ -110,8 +110,7 @@ tc_err verify__begin(struct round *r) {
     TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_BACKUP, &r->arena, &backups));
     TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_WINDOW, &r->arena, &checks));
     TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_TABLE, &r->arena, &tables));
-    r->subjects = calloc(backups.count + tables.count + 1, sizeof *r->subjects);
-    TC_ASSERT(r->subjects != NULL);
+    r->subjects = tc_calloc(backups.count + tables.count + 1, sizeof *r->subjects);
     add_backups(r, &backups);
     add_windows(r, &tables, &checks);
     for (size_t i = 0; i < r->count; i++)

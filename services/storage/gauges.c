@@ -1,5 +1,6 @@
 #include "gauges.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdlib.h>
@@ -58,8 +59,8 @@ static int64_t read_combined(void *user) {
 void gauges_init(struct gauges *g, struct storage_metrics *all, uint32_t count) {
     struct daemon_metric_table table = storage_metrics_table();
     g->count = count;
-    g->together = calloc(table.count, sizeof g->together[0]);
-    TC_ASSERT(g->together != NULL && count <= PLACE_COUNT_MAX);
+    g->together = tc_calloc(table.count, sizeof g->together[0]);
+    TC_ASSERT(count <= PLACE_COUNT_MAX);
     for (uint32_t i = 0; i < count; i++) {
         g->own[i] = daemon_metrics_new();
         daemon_metrics_add(g->own[i], table, &g->of[i]);

@@ -1,10 +1,9 @@
 /* Offers of committed log entries to the archivers, and their responses. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "engine/store/foreign_archive.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 enum {
     OFFER_DEADLINE_MS = 30000,
@@ -95,8 +94,7 @@ static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_s
 }
 
 static void send_offer(struct shell *s, uint64_t group_id, struct tc_slice payload) {
-    struct offer *offer = calloc(1, sizeof *offer);
-    TC_ASSERT(offer != NULL);
+    struct offer *offer = tc_calloc(1, sizeof *offer);
     bool is_short = store_segment_is_short(s->store, group_id);
     *offer = (struct offer){.shell = s, .group_id = group_id, .is_short = is_short};
     if (send_to_archiver(s, offer, payload) == TC_OK) {

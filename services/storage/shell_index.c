@@ -5,12 +5,11 @@
  * last one posts the results to the store thread. A part that turns out to span several partitions
  * is divided again.
  */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "cluster/route/route.h"
 #include "proto/bytes.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 enum {
     INDEX_DEADLINE_MS = 5000,
@@ -84,8 +83,7 @@ static void part_done(struct route_call *call, tc_err err, const ProtobufCMessag
 }
 
 static void send_part(struct shell_shipment *h, size_t first, size_t count, int divisions) {
-    struct part *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct part *p = tc_calloc(1, sizeof *p);
     *p = (struct part){.shipment = h, .first = first, .count = count, .divisions = divisions};
     p->call.kind = ROUTE_INDEX;
     tercet__pb__index_request__init(&p->call.request.index);
@@ -151,16 +149,14 @@ void shell_index_send(struct shell *s, const struct store_effect *e) {
         tercet__pb__index_request__free_unpacked(rows, NULL);
         return;
     }
-    struct shell_shipment *h = calloc(1, sizeof *h);
-    TC_ASSERT(h != NULL);
+    struct shell_shipment *h = tc_calloc(1, sizeof *h);
     *h = (struct shell_shipment){.shell = s,
                                  .token = e->token,
                                  .table_id = e->table_id,
                                  .rows = rows,
                                  .left = rows->n_rows + 1};
     h->deadline_ns = daemon_now_ns() + INDEX_DEADLINE_MS * UINT64_C(1000000);
-    h->errs = calloc(rows->n_rows, sizeof *h->errs);
-    TC_ASSERT(h->errs != NULL);
+    h->errs = tc_calloc(rows->n_rows, sizeof *h->errs);
     s->shipments_out++;
     send_by_partition(h, 0, rows->n_rows, 0);
     complete_rows(h, 1);

@@ -3,6 +3,7 @@
  * A method consists of a function and a row in the table below. It either responds immediately with
  * what it appended to `out`, or later through the token.
  */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/store/store_activity.h"
@@ -11,8 +12,6 @@
 #include "proto/checksum.h"
 #include "proto/heat.pb-c.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 /* The response of a method. */
 struct response {
@@ -294,8 +293,8 @@ static void on_call(void *user, struct rpc_call *call, struct tc_slice payload) 
 }
 
 size_t shell_methods(struct shell *s, struct rpc_method *out, size_t max) {
-    s->bindings = calloc(METHOD_COUNT, sizeof *s->bindings);
-    TC_ASSERT(max >= METHOD_COUNT && s->bindings != NULL);
+    s->bindings = tc_calloc(METHOD_COUNT, sizeof *s->bindings);
+    TC_ASSERT(max >= METHOD_COUNT);
     for (size_t i = 0; i < METHOD_COUNT; i++) {
         s->bindings[i] = (struct shell_binding){s, &methods[i]};
         out[i] =

@@ -12,12 +12,11 @@
  * All other messages stay on their sender's stream, and so keep their order. Releases that do not
  * know this protocol never send such a request and never respond to one.
  */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/probe.h"
 #include "pings.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 enum {
     UNUSED_MS = 60000,
@@ -128,8 +127,7 @@ static void drop_unused(struct shell *s) {
 static struct shell_node *use_node(struct shell *s, const char *addr) {
     struct shell_node *n = tc_map_get(&s->nodes, tc_slice_str(addr));
     if (n == NULL) {
-        n = calloc(1, sizeof *n);
-        TC_ASSERT(n != NULL);
+        n = tc_calloc(1, sizeof *n);
         n->data = open_peer(s, addr);
         (void)tc_map_put(&s->nodes, tc_slice_str(addr), n);
     }

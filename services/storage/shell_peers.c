@@ -1,9 +1,8 @@
 /* Streams to memds and archivers, and unary calls to other storage nodes. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "cluster/route/route.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 enum {
     PUSH_DEADLINE_MS = 2000,
@@ -55,8 +54,7 @@ static void on_call_response(void *user, const struct rpc_reply *reply) {
 }
 
 void shell_call(struct shell *s, const struct store_effect *e) {
-    struct call *call = calloc(1, sizeof *call);
-    TC_ASSERT(call != NULL);
+    struct call *call = tc_calloc(1, sizeof *call);
     *call = (struct call){.shell = s, .token = e->token};
     tc_err err = s->quiescing ? TC_ECLOSED
                               : rpc_unary(s->rpc, e->addr, e->method, tc_buf_slice(&e->payload),

@@ -3,11 +3,10 @@
  *
  * The store limits and orders the reads, so each one that it hands out gets a thread at once. A
  * thread is started only if all others are busy. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "daemon/process/scheduling.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 struct shell_readers {
     struct shell *shell;
@@ -67,13 +66,11 @@ static void *reader_main(void *user) {
 }
 
 static struct shell_readers *readers_new(struct shell *s) {
-    struct shell_readers *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct shell_readers *r = tc_calloc(1, sizeof *r);
     r->shell = s;
     r->capacity = s->options->disk_readers + STORE_LOG_READERS + STORE_SAVERS;
-    r->threads = calloc(r->capacity, sizeof *r->threads);
-    r->queue = calloc(r->capacity, sizeof(struct store_job *));
-    TC_ASSERT(r->threads != NULL && r->queue != NULL);
+    r->threads = tc_calloc(r->capacity, sizeof *r->threads);
+    r->queue = tc_calloc(r->capacity, sizeof(struct store_job *));
     pthread_mutex_init(&r->lock, NULL);
     pthread_cond_init(&r->changed, NULL);
     return r;

@@ -1,11 +1,10 @@
 /* Transaction requests from one group's leader to another's: querying a transaction's outcome, and
  * resolving its locks. The response arrives on an RPC thread and is posted to the store thread. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "cluster/route/route.h"
 #include "proto/bytes.h"
 #include "shell.h"
-
-#include <stdlib.h>
 
 enum {
     TXN_DEADLINE_MS = 2000,
@@ -67,8 +66,7 @@ void shell_txn_send(struct shell *s, const struct store_effect *e) {
         store_txn_done(s->store, e->token, TC_EUNAVAILABLE, NULL);
         return;
     }
-    struct shell_txn *t = calloc(1, sizeof *t);
-    TC_ASSERT(t != NULL);
+    struct shell_txn *t = tc_calloc(1, sizeof *t);
     t->shell = s;
     t->token = e->token;
     t->request = tercet__pb__txn_request__unpack(NULL, e->payload.len, e->payload.data);

@@ -1,13 +1,12 @@
 /* Queues the routers' calls, and serves them on the worker threads. */
 #include "shell.h"
 
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "daemon/worker.h"
 #include "proto/bytes.h"
 #include "proto/checksum.h"
 #include "telemetry/tracing/wire.h"
-
-#include <stdlib.h>
 
 enum {
     NEW_ARCHIVE_MS = 1500, /* how long a request waits for the archiver of a new cluster */
@@ -126,8 +125,7 @@ static void queue_call(void *user, struct rpc_call *call, struct tc_slice payloa
     struct shell *s = method->shell;
     const uint32_t left_ms = rpc_call_deadline_ms(call);
     daemon_metric_add(s->metrics.requests_total, 1);
-    struct queued_call *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct queued_call *c = tc_malloc(sizeof *c);
     *c = (struct queued_call){.call = call,
                               .payload = payload,
                               .method = method->number,

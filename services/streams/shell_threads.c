@@ -1,10 +1,10 @@
 /* Starts and stops the threads, and runs the background work. */
 #include "shell.h"
 
+#include "base/alloc.h"
 #include "base/minmax.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -186,8 +186,7 @@ tc_err shell_start(struct shell *s, struct rpc *rpc) {
         return err;
     }
     shell_open_catalog(s);
-    s->threads = calloc(s->options.workers + CHECKERS + 1, sizeof *s->threads);
-    TC_ASSERT(s->threads != NULL);
+    s->threads = tc_calloc(s->options.workers + CHECKERS + 1, sizeof *s->threads);
     TC_TRY(start_threads(s, &s->workers, s->options.workers));
     TC_TRY(start_threads(s, &s->checkers, CHECKERS));
     return start_threads(s, &s->discovery, 1);

@@ -1,6 +1,6 @@
 #include "shell_job.h"
 
-#include <stdlib.h>
+#include "base/alloc.h"
 
 /* Requests in flight for one trigger. */
 enum {
@@ -29,8 +29,7 @@ struct job *job_new(struct job_pool *pool, const struct trigger_shard *shard) {
                                                .owner = c->owner,
                                                .lease_ms = c->options.shard_lease_ms,
                                                .poll_ms = c->options.shard_poll_ms};
-    struct job *j = calloc(1, sizeof *j);
-    TC_ASSERT(j != NULL);
+    struct job *j = tc_calloc(1, sizeof *j);
     j->pool = pool;
     trigger_task_init(&j->task, &config, context_random(), shard, context_now_ms());
     trigger_stream_arn(c->options.region, shard->key.table, shard->key.capture_id, j->arn);

@@ -1,10 +1,10 @@
 #include "shell_kafka.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <inttypes.h>
 #include <librdkafka/rdkafka.h>
-#include <stdlib.h>
 #include <syslog.h>
 
 enum {
@@ -240,14 +240,13 @@ void kafka_poll(struct kafka *k) {
 
 struct kafka_batch *kafka_batch_new(struct trigger_batch batch, const char *arn) {
     const size_t slots = 2 * batch.count + 1;
-    struct kafka_batch *b = calloc(1, sizeof *b + batch.count * sizeof *b->messages);
-    struct kafka_message **newest = calloc(slots, sizeof(struct kafka_message *)); /* by key */
-    TC_ASSERT(b != NULL && newest != NULL && batch.count > 0);
+    struct kafka_batch *b = tc_calloc(1, sizeof *b + batch.count * sizeof *b->messages);
+    struct kafka_message **newest = tc_calloc(slots, sizeof(struct kafka_message *)); /* by key */
+    TC_ASSERT(batch.count > 0);
     b->source = batch;
     b->arn = arn;
     b->end = batch.count;
-    b->outcome.records.stored = b->stored = calloc(batch.count, sizeof *b->stored);
-    TC_ASSERT(b->stored != NULL);
+    b->outcome.records.stored = b->stored = tc_calloc(batch.count, sizeof *b->stored);
     for (size_t i = 0; i < batch.count; i++) {
         const uint64_t hash = batch.records[i].key_hash;
         size_t at = hash % slots;

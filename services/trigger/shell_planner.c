@@ -1,5 +1,6 @@
 #include "shell_planner.h"
 
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "base/period.h"
 #include "core/json/json.h"
@@ -8,7 +9,6 @@
 #include "shell_sources.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     ROUND_MS = 4000,
@@ -82,8 +82,7 @@ static struct runner *start_runner(struct planner *p, const struct source_trigge
 }
 
 static struct entry *entry_new(const struct source_trigger *t) {
-    struct entry *e = malloc(sizeof *e);
-    TC_ASSERT(e != NULL);
+    struct entry *e = tc_malloc(sizeof *e);
     *e = (struct entry){.id = id_of(t), .version = t->version};
     memcpy(e->name, t->name, sizeof t->name);
     return e;
@@ -261,8 +260,7 @@ static void release(struct planner *p) {
 }
 
 tc_err planner_start(struct context *c, struct rpc *rpc, struct planner **ret_planner) {
-    struct planner *p = calloc(1, sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct planner *p = tc_calloc(1, sizeof *p);
     p->context = p->api.context = c;
     p->watch = (struct trigger_watch){.owner = c->owner, .lease_ms = c->options.shard_lease_ms};
     sources_init(&p->sources, &p->api, rpc);

@@ -1,12 +1,12 @@
 #include "shell_runner.h"
 
+#include "base/array.h"
 #include "base/minmax.h"
 #include "base/sort.h"
 #include "proto/bytes.h"
 #include "shell_job.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     STOP_GRACE_MS = 2000,
@@ -42,9 +42,7 @@ static void apply_plan(struct runner *r, const struct tc_buf *plan) {
         if (s)
             s->verdict = TRIGGER_SKIP; /* it has a job */
     }
-    struct job **jobs = realloc(r->jobs, (r->job_count + count + 1) * sizeof *jobs);
-    TC_ASSERT(jobs != NULL);
-    r->jobs = jobs;
+    TC_RESIZE(r->jobs, r->job_count + count + 1);
     for (size_t i = 0; i < count; i++)
         if (shards[i].verdict == TRIGGER_RUN) {
             r->jobs[r->job_count++] = job_new(&r->pool, &shards[i]);
@@ -144,8 +142,7 @@ static void release(struct runner *r) {
 }
 
 struct runner *runner_start(const struct runner_config *config) {
-    struct runner *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct runner *r = tc_calloc(1, sizeof *r);
     struct job_pool *p = &r->pool;
     r->replan = config->replan;
     r->user = config->user;

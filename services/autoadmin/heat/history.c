@@ -1,4 +1,5 @@
 /* Records and expires the history. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
@@ -6,8 +7,6 @@
 #include "core/item/capacity.h"
 #include "history_private.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 enum {
     EVENT_GAP_TICKS = 12, /* an event that recurs within this time continues */
@@ -33,9 +32,7 @@ static void *resize(void *array, size_t count, size_t size) {
         free(array);
         return NULL;
     }
-    void *resized = realloc(array, count * size);
-    TC_ASSERT(resized != NULL);
-    return resized;
+    return tc_realloc(array, count, size);
 }
 
 static struct tc_buf copy_of(struct tc_slice bytes) {
@@ -148,9 +145,8 @@ static struct history_track new_track(const struct history_layout *l, size_t i, 
 }
 
 static void replace_tracks(struct history_table *t, const struct history_layout *l, uint32_t now) {
-    struct history_track *tracks = calloc(l->count + t->track_count, sizeof *tracks);
-    bool *kept = calloc(t->track_count, sizeof *kept);
-    TC_ASSERT(tracks != NULL && kept != NULL);
+    struct history_track *tracks = tc_calloc(l->count + t->track_count, sizeof *tracks);
+    bool *kept = tc_calloc(t->track_count, sizeof *kept);
     for (size_t i = 0; i < l->count; i++) {
         const struct history_track *old = track_at(t, l->partitions[i].start);
         bool same = old->group_id == l->partitions[i].group_id;
@@ -171,9 +167,8 @@ static void replace_tracks(struct history_table *t, const struct history_layout 
 
 static struct history_table *add_table(struct history *h, uint64_t table_id,
                                        const struct history_layout *l) {
-    struct history_table *t = malloc(sizeof *t);
-    struct history_track *tracks = calloc(l->count, sizeof *tracks);
-    TC_ASSERT(t != NULL && tracks != NULL);
+    struct history_table *t = tc_malloc(sizeof *t);
+    struct history_track *tracks = tc_calloc(l->count, sizeof *tracks);
     for (size_t i = 0; i < l->count; i++)
         tracks[i] = new_track(l, i, /* from= */ 0);
     *t = (struct history_table){
@@ -336,8 +331,7 @@ static int by_recent_units(const void *a, const void *b) {
 size_t history_trim(struct history *h, size_t bytes_max) {
     const uint32_t first_tick =
         history__first_column(h, HISTORY_TIERS - 1) * history__column_ticks(HISTORY_TIERS - 1);
-    struct history_table **tables = calloc(h->tables.count + 1, sizeof(void *));
-    TC_ASSERT(tables != NULL);
+    struct history_table **tables = tc_calloc(h->tables.count + 1, sizeof(void *));
     size_t count = 0, bytes = 0;
     uint64_t table_id;
     for (size_t at = 0; history_next(h, &at, &table_id);) {

@@ -1,9 +1,8 @@
 /* The table of groups, indexed by group id and by table id. A million groups make pointers and
  * separate allocations expensive, so they are in one array and link to each other by position. */
+#include "base/array.h"
 #include "base/assert.h"
 #include "model_private.h"
-
-#include <stdlib.h>
 
 _Static_assert(sizeof(struct model_group) <= 64, "the documented memory per partition");
 
@@ -26,8 +25,7 @@ static struct model_owner *add_owner(struct model *m, uint64_t table_id) {
     struct model_owner *o = model__owner(m, table_id);
     if (o)
         return o;
-    o = calloc(1, sizeof *o);
-    TC_ASSERT(o != NULL);
+    o = tc_calloc(1, sizeof *o);
     o->table_id = table_id;
     tc_list_init(&o->link);
     (void)tc_map_put(&m->owners, tc_map_u64_key(&table_id), o);
@@ -101,8 +99,7 @@ static void join_bucket(struct model *m, struct model_group *g) {
 static void grow_buckets(struct model *m) {
     free(m->buckets);
     m->bucket_count = m->bucket_count ? 2 * m->bucket_count : 64;
-    m->buckets = calloc(m->bucket_count, sizeof *m->buckets);
-    TC_ASSERT(m->buckets != NULL);
+    m->buckets = tc_calloc(m->bucket_count, sizeof *m->buckets);
     for (uint32_t i = 0; i < m->group_end; i++)
         if (m->groups[i].marks & MODEL_USED)
             join_bucket(m, &m->groups[i]);
@@ -117,8 +114,7 @@ static struct model_group *take_unused(struct model *m) {
     }
     if (m->group_end == m->group_cap) {
         m->group_cap += m->group_cap / 16 + 64;
-        m->groups = realloc(m->groups, m->group_cap * sizeof *m->groups);
-        TC_ASSERT(m->groups != NULL);
+        TC_RESIZE(m->groups, m->group_cap);
     }
     return &m->groups[m->group_end++];
 }

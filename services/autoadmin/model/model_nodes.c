@@ -1,8 +1,7 @@
 /* The nodes, and the replicas that their censuses list. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "model_private.h"
-
-#include <stdlib.h>
 
 enum {
     NODE_GONE = UINT16_MAX,
@@ -21,10 +20,8 @@ static void resize_replicas(struct model_group *g, uint16_t count) {
     struct model_replica *old = replicas_of(g), *many = NULL;
     bool allocated = g->replica_count > PLAN_REPLICAS_PER_GROUP;
     size_t kept = (count < g->replica_count ? count : g->replica_count) * sizeof *old;
-    if (count > PLAN_REPLICAS_PER_GROUP) {
-        many = malloc(count * sizeof *many);
-        TC_ASSERT(many != NULL);
-    }
+    if (count > PLAN_REPLICAS_PER_GROUP)
+        many = tc_malloc(count * sizeof *many);
     memmove(many ? many : g->replicas.few, old, kept);
     if (many)
         g->replicas.many = many;
@@ -152,9 +149,9 @@ static void match_nodes(const struct model *m, const char *const *addrs, size_t 
 void model_set_nodes(struct model *m, const char *const *addrs, size_t count) {
     if (has_addrs(m, addrs, count))
         return;
-    struct model_node *nodes = calloc(count + 1, sizeof *nodes);
-    uint16_t *to = calloc(m->node_count + 1, sizeof *to);
-    TC_ASSERT(nodes != NULL && to != NULL && count <= PLAN_NODES_MAX);
+    struct model_node *nodes = tc_calloc(count + 1, sizeof *nodes);
+    uint16_t *to = tc_calloc(m->node_count + 1, sizeof *to);
+    TC_ASSERT(count <= PLAN_NODES_MAX);
     match_nodes(m, addrs, count, to);
     for (uint32_t i = 0; i < m->node_count; i++)
         m->nodes[i].forgotten = to[i] == NODE_GONE;
@@ -169,9 +166,8 @@ void model_set_nodes(struct model *m, const char *const *addrs, size_t count) {
             nodes[to[i]] = m->nodes[i];
     for (size_t i = 0; i < count; i++) {
         if (nodes[i].addr == NULL)
-            nodes[i] = (struct model_node){.addr = strdup(addrs[i]),
+            nodes[i] = (struct model_node){.addr = tc_strdup(addrs[i]),
                                            .position = TERCET__PB__CENSUS_POSITION__INIT};
-        TC_ASSERT(nodes[i].addr != NULL);
     }
     free(to);
     free(m->nodes);

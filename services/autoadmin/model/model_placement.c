@@ -7,12 +7,11 @@
  *   varint    the record's version
  *   bytes     the packed Partition without its ids, members and schema
  */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/reader.h"
 #include "model_private.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 /* ---- shared strings */
 
@@ -49,8 +48,7 @@ static uint32_t share(struct model_shared *s, struct tc_slice bytes) {
         return 0;
     struct shared_string *x = tc_map_get(&s->by_bytes, bytes);
     if (x == NULL) {
-        x = malloc(sizeof *x + bytes.len);
-        TC_ASSERT(x != NULL);
+        x = tc_malloc(sizeof *x + bytes.len);
         *x = (struct shared_string){.number = take_number(s), .len = bytes.len};
         memcpy(x->bytes, bytes.data, bytes.len);
         *slot_of(s, x->number) = x;
@@ -139,8 +137,7 @@ static void store_body(struct model *m, const Tercet__Pb__Partition *p, struct t
         return;
     }
     model__delete_placement(m, g);
-    g->record = malloc(2 + body.len);
-    TC_ASSERT(g->record != NULL);
+    g->record = tc_malloc(2 + body.len);
     g->record[0] = (uint8_t)body.len;
     g->record[1] = (uint8_t)(body.len >> 8);
     memcpy(g->record + 2, body.data, body.len);

@@ -1,9 +1,8 @@
 /* The copies of the system records. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sort.h"
 #include "model_private.h"
-
-#include <stdlib.h>
 
 struct stored {
     struct system_record record; /* points to `bytes` */
@@ -38,8 +37,7 @@ static void note_change(struct model *m, enum model_kind kind) {
 }
 
 static struct stored *copy_record(enum model_kind kind, const struct system_record *r) {
-    struct stored *s = malloc(sizeof *s + r->name.len + r->data.len);
-    TC_ASSERT(s != NULL);
+    struct stored *s = tc_malloc(sizeof *s + r->name.len + r->data.len);
     *s = (struct stored){.record = {tc_slice_str(model_kind_name(kind)),
                                     tc_slice(s->bytes, r->name.len), r->version,
                                     tc_slice(s->bytes + r->name.len, r->data.len)}};

@@ -1,9 +1,8 @@
 /* The tables, and the queues in which they wait to be examined. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "model_private.h"
 #include "proto/table.pb-c.h"
-
-#include <stdlib.h>
 
 static const Tercet__Pb__TableStatus ACTIVE = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
 
@@ -79,8 +78,7 @@ static void forget_shards(struct model_shards *s) {
 static void describe_table(struct model *m, struct model_table *t,
                            const Tercet__Pb__TableDescriptor *d) {
     release_ids(m, t);
-    t->ids = calloc(1 + d->n_indexes, sizeof *t->ids);
-    TC_ASSERT(t->ids != NULL);
+    t->ids = tc_calloc(1 + d->n_indexes, sizeof *t->ids);
     t->deleting = d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING;
     if (!t->deleting || t->table_id != d->table_id)
         t->close = (struct plan_close){0};
@@ -105,8 +103,7 @@ tc_err model__put_table(struct model *m, struct model_table **t, const struct sy
     if (d == NULL)
         return TC_ECORRUPT;
     if (*t == NULL) {
-        *t = calloc(1, sizeof **t);
-        TC_ASSERT(*t != NULL);
+        *t = tc_calloc(1, sizeof **t);
         (*t)->pass = m->pass.number;
         tc_list_init(&(*t)->link);
         tc_list_push_back(&m->tables, &(*t)->order);

@@ -1,10 +1,10 @@
 #include "cache.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/list.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 #define MS_NS UINT64_C(1000000)
 
@@ -25,8 +25,7 @@ struct cache {
 };
 
 struct cache *cache_new(uint64_t (*now_ns)(void)) {
-    struct cache *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct cache *c = tc_calloc(1, sizeof *c);
     c->now_ns = now_ns;
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->loaded, NULL);
@@ -91,8 +90,7 @@ static struct entry *find(struct cache *c, struct tc_slice key) {
 
 /* Releases the lock during the load. */
 static struct entry *load(struct cache *c, const struct cache_request *request) {
-    struct entry *e = malloc(sizeof *e);
-    TC_ASSERT(e != NULL);
+    struct entry *e = tc_malloc(sizeof *e);
     *e = (struct entry){.holders = 1, .is_loading = true};
     tc_buf_append_slice(&e->key, request->key);
     tc_list_push_front(&c->entries, &e->link);

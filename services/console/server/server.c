@@ -1,6 +1,7 @@
 /* Checks each request and dispatches it to its endpoint. */
 #include "server_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "cluster/status/roster.h"
@@ -12,7 +13,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #define API_PREFIX "/api/"
 
@@ -148,8 +148,7 @@ void server_handle(void *user, struct http_request *r) {
 
 struct server *server_start(const struct server_config *config) {
     const struct console_options *o = config->options;
-    struct server *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct server *s = tc_calloc(1, sizeof *s);
     s->config = *config;
     struct origin_authority listen;
     if (origin_parse_authority(tc_slice_str(o->console_listen.items[0]), &listen))

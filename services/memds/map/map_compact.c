@@ -13,12 +13,10 @@
  * therefore replaced only if the replacement unpacks to the same bytes. Unknown fields and unusual
  * encodings stay as they are.
  */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/reader.h"
 #include "memds/map/map_private.h"
 #include "memds/map/map_shared.h"
-
-#include <stdlib.h>
 
 enum {
     WIRE_DERIVED = 6,
@@ -197,8 +195,7 @@ static void pack_value(void *user, const struct perkle_record *record, struct tc
 /* ---- life cycle */
 
 struct perkle_codec map__codec_new(void) {
-    struct compactor *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct compactor *c = tc_calloc(1, sizeof *c);
     return (struct perkle_codec){pack_value, unpack_value, release_value, c};
 }
 

@@ -1,8 +1,7 @@
 #include "memds/map/map_shared.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 struct string {
     uint64_t refs;
@@ -43,8 +42,8 @@ void map__shared_deinit(struct map_shared *s) {
 uint32_t map__shared_hold(struct map_shared *s, struct tc_slice bytes) {
     struct string *string = tc_map_get(&s->by_bytes, bytes);
     if (string == NULL) {
-        string = malloc(sizeof *string + bytes.len);
-        TC_ASSERT(string != NULL && bytes.len > 0);
+        string = tc_malloc(sizeof *string + bytes.len);
+        TC_ASSERT(bytes.len > 0);
         *string = (struct string){.number = take_number(s), .len = (uint32_t)bytes.len};
         memcpy(string->data, bytes.data, bytes.len);
         *slot_of(s, string->number) = string;

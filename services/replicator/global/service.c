@@ -1,14 +1,12 @@
 /* The functions of the service that do not block. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "replicator/global/link/intake.h"
 #include "replicator/global/table.h"
 
-#include <stdlib.h>
-
 struct global_service *global_service_new(const struct global_options *options,
                                           const struct global_env *env) {
-    struct global_service *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct global_service *s = tc_calloc(1, sizeof *s);
     s->options = *options;
     s->env = *env;
     s->links = global_links_new(&s->env, options->memory_bytes);

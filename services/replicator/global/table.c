@@ -1,16 +1,16 @@
 #include "replicator/global/table.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 struct global_table *global__table(struct global_service *s, const char *name) {
     struct global_table *table = tc_map_get(&s->tables, tc_slice_str(name));
     if (table)
         return table;
-    table = calloc(1, sizeof *table);
-    TC_ASSERT(table != NULL && strlen(name) < sizeof table->name);
+    table = tc_calloc(1, sizeof *table);
+    TC_ASSERT(strlen(name) < sizeof table->name);
     table->service = s;
     (void)snprintf(table->name, sizeof table->name, "%s", name);
     tc_map_put(&s->tables, tc_slice_str(name), table);

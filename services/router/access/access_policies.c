@@ -2,10 +2,9 @@
  * attached to the record. */
 #include "router/access/access_private.h"
 
+#include "base/alloc.h"
 #include "proto/arena.h"
 #include "schema/capture.h"
-
-#include <stdlib.h>
 
 struct compiled {
     struct route_attachment attachment;
@@ -36,8 +35,8 @@ static const struct compiled *compiled_of(struct route_table *t) {
     struct route_attachment *attached = __atomic_load_n(&t->attachment, __ATOMIC_ACQUIRE);
     if (attached)
         return TC_CONTAINER(attached, struct compiled, attachment);
-    struct compiled *c = calloc(1, sizeof *c + (d->n_captures + 1) * sizeof(const struct policy *));
-    TC_ASSERT(c != NULL);
+    struct compiled *c =
+        tc_calloc(1, sizeof *c + (d->n_captures + 1) * sizeof(const struct policy *));
     c->attachment.free = free_compiled;
     for (size_t i = 0; i <= d->n_captures; i++)
         if (stored_at(d, i))

@@ -1,3 +1,4 @@
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "core/txn/txn.h"
@@ -8,15 +9,13 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/random.h>
 #include <zlib.h>
 
 struct api *api_new(const struct api_config *config) {
     TC_ASSERT(config->executor.execute != NULL && config->region != NULL);
     TC_ASSERT(config->loop_count >= 1 && config->loop_count <= HTTP_LOOP_COUNT_MAX);
-    struct api *a = calloc(1, sizeof *a);
-    TC_ASSERT(a != NULL);
+    struct api *a = tc_calloc(1, sizeof *a);
     a->config = *config;
     a->first =
         (struct api_credentials){.list = config->credentials, .count = config->credential_count};

@@ -1,12 +1,11 @@
 #include "router/audit/audit_private.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "daemon/worker.h"
 #include "env/posix/posix.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 
 #define SECOND_NS UINT64_C(1000000000)
 
@@ -113,8 +112,7 @@ void audit_write(struct audit *a, const struct audit_record *record) {
     struct entry *e = &wake_up;
     daemon_metric_add(s->records_total, 1);
     if ((record->kind == AUDIT_CHANGE || is_within_rate(a, s)) && reserve_entry(a, s)) {
-        e = calloc(1, sizeof *e);
-        TC_ASSERT(e != NULL);
+        e = tc_calloc(1, sizeof *e);
         e->share = s;
         audit__format(&e->line, a->config.node, posix_wall_ms(), record);
     } else if (!count_loss(s)) {
@@ -126,8 +124,7 @@ void audit_write(struct audit *a, const struct audit_record *record) {
 }
 
 tc_err audit_new(const struct audit_config *config, struct audit **ret_audit) {
-    struct audit *a = calloc(1, sizeof *a);
-    TC_ASSERT(a != NULL);
+    struct audit *a = tc_calloc(1, sizeof *a);
     a->config = *config;
     a->file = (struct audit__file){.path = config->path, .log = config->log, .fd = -1};
     for (enum audit_kind kind = 0; kind < AUDIT_KIND_COUNT; kind++) {

@@ -1,9 +1,7 @@
 #include "router/identity/credential.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
-
-#include <stdlib.h>
 
 enum {
     ARENA_FIRST_BYTES = 1024,
@@ -66,8 +64,7 @@ static enum identity_verdict resolve_session(const struct identity_view *view,
 enum identity_verdict identity_credential_new(const struct identity_view *view,
                                               const struct identity_claim *claim,
                                               struct identity_credential **ret_credential) {
-    struct identity_credential *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct identity_credential *c = tc_malloc(sizeof *c);
     *c = (struct identity_credential){.refs = 1, .arena.first_bytes = ARENA_FIRST_BYTES};
     const enum identity_verdict verdict = is_session_key(claim->key_id)
                                               ? resolve_session(view, claim, c)

@@ -1,11 +1,10 @@
 /* Starts and stops the threads, and reports the module's health. */
 #include "router/identity/identity_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/period.h"
 #include "telemetry/tracing/tracing.h"
-
-#include <stdlib.h>
 
 enum {
     FIRST_LOAD_RETRY_MS = 50,
@@ -132,8 +131,7 @@ static bool is_current(void *user, uint64_t version, uint64_t since_ns) {
 }
 
 tc_err identity_new(const struct identity_config *config, struct identity **ret_identity) {
-    struct identity *id = calloc(1, sizeof *id);
-    TC_ASSERT(id != NULL);
+    struct identity *id = tc_calloc(1, sizeof *id);
     id->config = *config;
     id->api = (struct api_identities){.find_key = identity__find_key,
                                       .release = release_credential,
@@ -141,8 +139,7 @@ tc_err identity_new(const struct identity_config *config, struct identity **ret_
                                       .account = get_account,
                                       .is_current = is_current,
                                       .user = id};
-    id->caches = calloc(config->loop_count, sizeof *id->caches);
-    TC_ASSERT(id->caches != NULL);
+    id->caches = tc_calloc(config->loop_count, sizeof *id->caches);
     id->confirmed_ms = (int64_t)identity__now_ms();
     fair_queue_init(&id->iam_queue);
     fair_queue_init(&id->web_queue);

@@ -1,10 +1,9 @@
 #include "router/identity/key_service.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "daemon/queue.h"
 #include "daemon/worker.h"
-
-#include <stdlib.h>
 
 enum {
     WAIT_MS = 1000,
@@ -111,8 +110,7 @@ bool identity_key_service_create(struct identity_key_service *s, struct tc_buf *
 
 tc_err identity_key_service_new(const struct crypto_root *root, struct daemon_log *log,
                                 struct identity_key_service **ret_service) {
-    struct identity_key_service *s = malloc(sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct identity_key_service *s = tc_malloc(sizeof *s);
     *s = (struct identity_key_service){.root = root, .log = log};
     daemon_queue_init(&s->finished);
     const struct daemon_worker_config config = {

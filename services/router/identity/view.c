@@ -1,11 +1,9 @@
 #include "router/identity/view.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/blob.h"
 #include "base/minmax.h"
 #include "proto/bytes.h"
-
-#include <stdlib.h>
 
 struct identity_view *identity_view_ref(struct identity_view *view) {
     view->refs++;
@@ -102,8 +100,7 @@ tc_err identity_builder_build(struct identity_builder *b, const struct registry 
                               struct identity_view **ret_view) {
     TC_TRY(update_account(b, r));
     struct identity_view *view =
-        malloc(sizeof *view + r->head->n_retirements * sizeof *view->retirements);
-    TC_ASSERT(view != NULL);
+        tc_malloc(sizeof *view + r->head->n_retirements * sizeof *view->retirements);
     *view = (struct identity_view){.refs = 1,
                                    .version = r->head->version,
                                    .is_empty = b->records.count == 0,

@@ -1,13 +1,12 @@
 #include "router/tracer/collector.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "http/client/exchange.h"
 #include "http/client/url.h"
 #include "http/server/http_parser.h"
 #include "telemetry/tracing/otlp.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 enum {
@@ -91,8 +90,7 @@ static const char *configure(struct collector *c, const struct collector_config 
 
 tc_err collector_new(const struct collector_config *config, struct collector **ret_collector,
                      struct tc_buf *ret_problem) {
-    struct collector *c = calloc(1, sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct collector *c = tc_calloc(1, sizeof *c);
     const char *problem = configure(c, config);
     if (problem) {
         tc_buf_append_str(ret_problem, problem);

@@ -1,12 +1,10 @@
 #include "router/tracer/exporter.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "base/prng.h"
 #include "daemon/worker.h"
 #include "telemetry/tracing/spans.h"
-
-#include <stdlib.h>
 
 #define MS_NS UINT64_C(1000000)
 
@@ -115,8 +113,7 @@ static uint64_t run(void *user, void **entries, size_t count, uint64_t now_ns) {
 }
 
 tc_err exporter_start(const struct exporter_config *config, struct exporter **ret_exporter) {
-    struct exporter *e = calloc(1, sizeof *e);
-    TC_ASSERT(e != NULL);
+    struct exporter *e = tc_calloc(1, sizeof *e);
     e->config = *config;
     e->jitter = tc_prng(daemon_now_ns());
     const struct daemon_mailbox_config queue = {.count_max = EXPORTER_QUEUE_TRACES};

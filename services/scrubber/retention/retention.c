@@ -1,14 +1,12 @@
 #include "scrubber/retention/retention.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/mutant.h"
 #include "core/item/api_limits.h"
 #include "engine/system/system.h"
 #include "proto/recovery.pb-c.h"
 #include "proto/stream.pb-c.h"
 #include "schema/backup.h"
-
-#include <stdlib.h>
 
 #define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
 
@@ -112,8 +110,7 @@ static void add_backup(struct retention *w, const Tercet__Pb__BackupRecord *b) {
     size_t key_bytes = strlen(b->plan) + 1;
     const uint64_t replan_ms = schema_backup_awaits_salvage(b) ? 0 : b->replan_ms;
     if (b->plan[0]) {
-        struct retention__plan *plan = malloc(sizeof *plan + key_bytes);
-        TC_ASSERT(plan != NULL);
+        struct retention__plan *plan = tc_malloc(sizeof *plan + key_bytes);
         plan->table_id = b->table->table_id;
         memcpy(plan->key, b->plan, key_bytes);
         free(tc_map_put(&w->plans, tc_slice_str(b->plan), plan));

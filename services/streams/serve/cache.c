@@ -1,8 +1,7 @@
 #include "streams/serve/cache.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
-
-#include <stdlib.h>
 
 enum {
     GROUP_PAGES_MAX = 256, /* bounds the search; a busy group adds up to 50 pages per second */
@@ -48,8 +47,7 @@ const struct stream_page *stream_cache_find(struct stream_cache *c, struct strea
 
 const struct stream_page *stream_cache_add(struct stream_cache *c, struct stream_group *g,
                                            struct stream_page *page) {
-    struct stream_page *added = malloc(sizeof *added);
-    TC_ASSERT(added != NULL);
+    struct stream_page *added = tc_malloc(sizeof *added);
     *added = *page;
     added->group = g;
     page->entries = (struct tc_buf){0};
@@ -68,8 +66,7 @@ const struct stream_page *stream_cache_add(struct stream_cache *c, struct stream
 struct stream_group *stream_cache_group(struct stream_cache *c, uint64_t id, uint64_t now_ms) {
     struct stream_group *g = tc_map_get(&c->groups, tc_map_u64_key(&id));
     if (g == NULL) {
-        g = calloc(1, sizeof *g);
-        TC_ASSERT(g != NULL);
+        g = tc_calloc(1, sizeof *g);
         g->id = id;
         tc_list_init(&g->pages);
         tc_map_put(&c->groups, tc_map_u64_key(&id), g);

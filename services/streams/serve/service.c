@@ -1,15 +1,14 @@
 /* The set of cached streams, and the helpers of service_private.h. */
 #include "streams/serve/service_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 struct stream_service *stream_service_new(const struct stream_options *options) {
-    struct stream_service *s = calloc(1, sizeof *s);
-    TC_ASSERT(s != NULL);
+    struct stream_service *s = tc_calloc(1, sizeof *s);
     s->options = *options;
     stream_cache_init(&s->cache, options->cache_bytes);
     return s;
@@ -55,8 +54,7 @@ struct stream *stream__acquire(struct stream_service *s, const char *table, uint
         known->users++;
         return known;
     }
-    struct stream *stream = malloc(sizeof *stream);
-    TC_ASSERT(stream != NULL);
+    struct stream *stream = tc_malloc(sizeof *stream);
     *stream = (struct stream){.name = name, .capture_id = capture_id, .users = 1};
     (void)snprintf(stream->table, sizeof stream->table, "%s", table);
     if (known ==

@@ -1,9 +1,8 @@
 /* Reads a group's log from the archive, a segment at a time. */
 #include "streams/serve/source.h"
 
+#include "base/array.h"
 #include "engine/archive/tails.h"
-
-#include <stdlib.h>
 
 enum {
     SEGMENTS_KEPT = 256, /* a reader that catches up loads the manifest once for this many */
@@ -44,8 +43,7 @@ static void keep_segments(struct stream_group *g, const struct archive_manifest 
                           const struct archive_segment_ref *first) {
     const size_t stored_count = m->segment_count - (m->tail.len > 0);
     g->segment_count = min_u64(stored_count - (size_t)(first - m->segments), SEGMENTS_KEPT);
-    g->segments = realloc(g->segments, g->segment_count * sizeof *first);
-    TC_ASSERT(g->segments != NULL);
+    TC_RESIZE(g->segments, g->segment_count);
     memcpy(g->segments, first, g->segment_count * sizeof *first);
 }
 

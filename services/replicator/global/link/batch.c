@@ -1,4 +1,5 @@
 /* Sends a cursor's rows until the peer has acknowledged them, and then records the progress. */
+#include "base/alloc.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/sort.h"
@@ -6,7 +7,6 @@
 #include "replicator/global/link/link_private.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 /* ---- rows */
 
@@ -30,8 +30,7 @@ static struct tc_slice copy_bytes(uint8_t **at, struct tc_slice bytes) {
 
 static Tercet__Pb__GlobalRow **copy_rows(Tercet__Pb__GlobalRow *const *rows, size_t count,
                                          size_t bytes) {
-    Tercet__Pb__GlobalRow **pointers = malloc(bytes);
-    TC_ASSERT(pointers != NULL);
+    Tercet__Pb__GlobalRow **pointers = tc_malloc(bytes);
     Tercet__Pb__GlobalRow *copies = (void *)(pointers + count);
     uint8_t *at = (void *)(copies + count);
     for (size_t i = 0; i < count; i++) {
@@ -188,8 +187,7 @@ static void on_timer(void *arg) {
 
 static void add_batch(struct link_cursor *c, Tercet__Pb__GlobalRow *const *rows, size_t count,
                       const struct link_claim *claim, uint64_t age_ms) {
-    struct link_batch *b = calloc(1, sizeof *b + claim->start.len + claim->end.len);
-    TC_ASSERT(b != NULL);
+    struct link_batch *b = tc_calloc(1, sizeof *b + claim->start.len + claim->end.len);
     uint8_t *at = b->keys;
     b->link = c->link;
     b->cursor = c;
@@ -256,8 +254,7 @@ void link__send_page(struct link_cursor *c, Tercet__Pb__GlobalRow *const *rows, 
         return;
     }
     const size_t bytes = count * sizeof(Tercet__Pb__GlobalRow *);
-    Tercet__Pb__GlobalRow **sorted = malloc(bytes);
-    TC_ASSERT(sorted != NULL);
+    Tercet__Pb__GlobalRow **sorted = tc_malloc(bytes);
     memcpy(sorted, rows, bytes);
     add_batches(c, sorted, keep_newest(sorted, count), *claim, age_ms);
     free(sorted);

@@ -1,8 +1,7 @@
 /* The ranges of a link's cursors, and when a cursor may read. */
+#include "base/alloc.h"
 #include "base/probe.h"
 #include "replicator/global/link/link_private.h"
-
-#include <stdlib.h>
 
 enum {
     WINDOW_BYTES = 4 << 20, /* 50 MB/s per group at a round trip of 80 ms */
@@ -24,8 +23,7 @@ static void on_timer(void *arg) {
 
 void link__cursor_add(struct global_link *link, struct tc_list *after, enum link_step step,
                       struct tc_slice start, struct tc_slice end) {
-    struct link_cursor *c = malloc(sizeof *c);
-    TC_ASSERT(c != NULL);
+    struct link_cursor *c = tc_malloc(sizeof *c);
     *c = (struct link_cursor){.link = link, .step = step};
     tercet__pb__group_position__init(&c->position);
     c->seen = c->position;

@@ -2,13 +2,12 @@
  * remaining rows go on as further parts. */
 #include "replicator/global/link/intake.h"
 
+#include "base/alloc.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
 #include "replicator/global/link/link_private.h"
 #include "replicator/global/link/validate.h"
 #include "schema/members.h"
-
-#include <stdlib.h>
 
 enum {
     REQUEST_BYTES_MAX = LINK_BATCH_BYTES_MAX + ITEM_ENCODED_BYTES_MAX,
@@ -202,8 +201,7 @@ void global_intake(struct global_links *links, const Tercet__Pb__TableDescriptor
         done(arg, err, &reply);
         return;
     }
-    struct intake *in = malloc(sizeof *in);
-    TC_ASSERT(in != NULL);
+    struct intake *in = tc_malloc(sizeof *in);
     *in = (struct intake){
         .links = links,
         .arena.first_bytes = 512,

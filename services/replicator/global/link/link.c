@@ -1,10 +1,10 @@
 /* A link's lifetime, its progress, and its reaction to a peer that fails. */
 #include "replicator/global/link/link_private.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     BATCH_DEADLINE_MS = 15000,
@@ -124,8 +124,7 @@ static void send_probe(void *arg) {
 struct global_link *global_link_open(struct global_links *links,
                                      const struct global_link_plan *plan,
                                      const Tercet__Pb__LinkCheckpoint *checkpoint) {
-    struct global_link *link = malloc(sizeof *link);
-    TC_ASSERT(link != NULL);
+    struct global_link *link = tc_malloc(sizeof *link);
     *link = (struct global_link){.links = links, .plan = *plan, .arena.first_bytes = 256};
     link->plan.table = proto_arena_text(&link->arena, tc_slice_str(plan->table));
     link->plan.region = proto_arena_text(&link->arena, tc_slice_str(plan->region));

@@ -1,9 +1,8 @@
 /* What the links of one daemon share: memory and timers. */
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/backoff.h"
 #include "replicator/global/link/link_private.h"
-
-#include <stdlib.h>
 
 enum {
     SEND_COPIES = 2,    /* of a row: in its batch, and in the encoded request */
@@ -19,8 +18,7 @@ enum {
 };
 
 struct global_links *global_links_new(const struct global_env *env, uint64_t memory_bytes) {
-    struct global_links *links = calloc(1, sizeof *links);
-    TC_ASSERT(links != NULL);
+    struct global_links *links = tc_calloc(1, sizeof *links);
     links->env = *env;
     links->intake_bytes_max = memory_bytes / 2 / INTAKE_COPIES;
     links->send_bytes_max = memory_bytes / 2 / SEND_COPIES;

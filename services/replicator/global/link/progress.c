@@ -1,10 +1,9 @@
 #include "replicator/global/link/progress.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "core/key/key.h"
-
-#include <stdlib.h>
 
 static struct tc_slice start_of(const struct link_progress *p, size_t i) {
     return i < p->count ? tc_buf_slice(&p->ranges[i].start) : TC_SLICE_EMPTY;
@@ -27,11 +26,7 @@ static size_t divide_at(struct link_progress *p, struct tc_slice key) {
     const size_t i = find_range(p, key);
     if (tc_slice_eq(start_of(p, i), key))
         return i;
-    if (p->count == p->cap) {
-        p->cap = 2 * p->count + 1;
-        p->ranges = realloc(p->ranges, p->cap * sizeof *p->ranges);
-        TC_ASSERT(p->ranges != NULL);
-    }
+    TC_RESERVE(p->ranges, p->cap, p->count + 1, 1);
     memmove(&p->ranges[i + 1], &p->ranges[i], (p->count++ - i) * sizeof *p->ranges);
     p->ranges[i + 1].start = (struct tc_buf){0};
     tc_buf_append_slice(&p->ranges[i + 1].start, key);
@@ -55,8 +50,7 @@ static void join_equal(struct link_progress *p, size_t first, size_t end) {
 }
 
 void link_progress_init(struct link_progress *p) {
-    *p = (struct link_progress){.ranges = calloc(1, sizeof *p->ranges), .count = 1, .cap = 1};
-    TC_ASSERT(p->ranges != NULL);
+    *p = (struct link_progress){.ranges = tc_calloc(1, sizeof *p->ranges), .count = 1, .cap = 1};
 }
 
 void link_progress_deinit(struct link_progress *p) {

@@ -2,10 +2,9 @@
  * its source. Autoadmin places the partitions, and tercet-backup fills them from the archive. */
 #include "router/exec/backups/exec_recovery.h"
 
+#include "base/alloc.h"
 #include "router/exec/tables/exec_encryption.h"
 #include "schema/arn.h"
-
-#include <stdlib.h>
 
 static void free_descriptor(void *state) {
     tercet__pb__table_descriptor__free_unpacked(state, NULL);
@@ -75,8 +74,7 @@ static void create_target_table(struct exec_op *op, Tercet__Pb__TableDescriptor 
                                 struct origin origin) {
     const struct api_restore *in = op->req->input;
     struct exec_settings c = exec__settings(op);
-    Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
-    TC_ASSERT(d != NULL);
+    Tercet__Pb__TableDescriptor *d = tc_malloc(sizeof *d);
     exec__begin_table(&c, in->target, d);
     op->state = d;
     op->free_state = free_descriptor;

@@ -1,8 +1,7 @@
 /* The indexes of a restored table: all of the source's, or the subset that the request lists. */
+#include "base/alloc.h"
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/indexes/exec_table_index.h"
-
-#include <stdlib.h>
 
 static const struct api_index *find_requested_index(const struct api_list *list, const char *name) {
     const struct api_index *x = list->items;
@@ -134,8 +133,7 @@ enum api_error exec__restore_indexes(const struct exec_settings *c, const struct
         check_requested_indexes(c, &in->global_indexes, /* global= */ true, from);
     if (error == API_OK)
         error = check_requested_indexes(c, &in->local_indexes, /* global= */ false, from);
-    d->indexes = calloc(from->n_indexes + 1, sizeof *d->indexes);
-    TC_ASSERT(d->indexes != NULL);
+    d->indexes = tc_calloc(from->n_indexes + 1, sizeof *d->indexes);
     size_t left = 0;
     for (size_t i = 0; i < from->n_indexes; i++) {
         Tercet__Pb__IndexDescriptor *x = from->indexes[i];

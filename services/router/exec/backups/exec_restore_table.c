@@ -1,9 +1,8 @@
 /* Builds the record of a restored table from the source's settings and the request's overrides. */
+#include "base/alloc.h"
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/tables/exec_encryption.h"
-
-#include <stdlib.h>
 
 #define NOT_PROVISIONED                                                                            \
     EXEC_INVALID_VALUES                                                                            \
@@ -17,8 +16,7 @@
 void exec__set_source(const struct exec_settings *c, Tercet__Pb__SourceKind kind,
                       struct tc_slice record, const Tercet__Pb__TableDescriptor *from,
                       uint64_t at_ms, Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__TableSource *s = malloc(sizeof *s);
-    TC_ASSERT(s != NULL);
+    Tercet__Pb__TableSource *s = tc_malloc(sizeof *s);
     tercet__pb__table_source__init(s);
     s->kind = kind;
     s->state = TERCET__PB__SOURCE_STATE__SOURCE_FILLING;

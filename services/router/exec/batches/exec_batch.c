@@ -3,10 +3,9 @@
  * unprocessed. */
 #include "router/exec/batches/exec_batch.h"
 
+#include "base/alloc.h"
 #include "base/sort.h"
 #include "router/exec/exec_checksum.h"
-
-#include <stdlib.h>
 
 static void free_batch(void *state) {
     struct batch *b = state;
@@ -70,8 +69,7 @@ static void charge_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
     p->collection_bytes = reply->collection_bytes;
     if (reply->n_index_units == 0)
         return;
-    p->index_mu = calloc(INDEX_DEFS_MAX, sizeof *p->index_mu);
-    TC_ASSERT(p->index_mu != NULL);
+    p->index_mu = tc_calloc(INDEX_DEFS_MAX, sizeof *p->index_mu);
     exec__indexes_charge(p->batch->op->exec, p->batch->tables[p->table_index].table->descriptor,
                          reply->index_units, reply->n_index_units, p->index_mu);
 }

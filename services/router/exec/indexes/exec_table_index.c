@@ -1,13 +1,7 @@
 /* Adds indexes to a table record, for CreateTable and UpdateTable. */
 #include "router/exec/indexes/exec_table_index.h"
 
-#include <stdlib.h>
-
-static void *alloc_zeroed(size_t count, size_t size) {
-    void *p = calloc(count ? count : 1, size);
-    TC_ASSERT(p != NULL);
-    return p;
-}
+#include "base/array.h"
 
 const char *exec__attribute_type(const struct api_list *definitions, struct tc_slice name) {
     static const char *const names[] = {"", "S", "N", "B"};
@@ -38,7 +32,7 @@ static const char *type_in_use(const Tercet__Pb__TableDescriptor *d, struct tc_s
 static Tercet__Pb__KeyAttribute *new_key(const struct api_list *definitions, struct tc_slice name,
                                          const Tercet__Pb__TableDescriptor *d) {
     const char *now = type_in_use(d, name);
-    Tercet__Pb__KeyAttribute *k = alloc_zeroed(1, sizeof *k);
+    Tercet__Pb__KeyAttribute *k = tc_calloc(1, sizeof *k);
     tercet__pb__key_attribute__init(k);
     exec__set_attribute_name(&k->name, name);
     exec__set_text(&k->type, tc_slice_str(now ? now : exec__attribute_type(definitions, name)));
@@ -48,8 +42,8 @@ static Tercet__Pb__KeyAttribute *new_key(const struct api_list *definitions, str
 static void set_keys(Tercet__Pb__IndexDescriptor *x, const struct api_index *requested,
                      const struct api_list *definitions, const Tercet__Pb__TableDescriptor *d) {
     const struct api_key_element *k = requested->key_schema.items;
-    x->hash_keys = alloc_zeroed(requested->key_schema.count, sizeof *x->hash_keys);
-    x->range_keys = alloc_zeroed(requested->key_schema.count, sizeof *x->range_keys);
+    x->hash_keys = tc_calloc(requested->key_schema.count, sizeof *x->hash_keys);
+    x->range_keys = tc_calloc(requested->key_schema.count, sizeof *x->range_keys);
     for (size_t i = 0; i < requested->key_schema.count; i++) {
         Tercet__Pb__KeyAttribute *key = new_key(definitions, k[i].name, d);
         if (k[i].type == API_KEY_HASH)
@@ -66,22 +60,21 @@ static void set_projection(Tercet__Pb__IndexDescriptor *x, const struct api_proj
         [API_PROJECTION_INCLUDE] = TERCET__PB__PROJECTION__PROJECTION_INCLUDE,
     };
     x->projection = kinds[p->type];
-    x->attributes = alloc_zeroed(p->attributes.count, sizeof *x->attributes);
+    x->attributes = tc_calloc(p->attributes.count, sizeof *x->attributes);
     x->n_attributes = p->attributes.count;
     for (size_t i = 0; i < x->n_attributes; i++)
         exec__set_attribute_name(&x->attributes[i], p->attributes.items[i]);
 }
 
 static void append_index(Tercet__Pb__TableDescriptor *d, Tercet__Pb__IndexDescriptor *x) {
-    d->indexes = realloc(d->indexes, (d->n_indexes + 1) * sizeof *d->indexes);
-    TC_ASSERT(d->indexes != NULL);
+    TC_RESIZE(d->indexes, d->n_indexes + 1);
     d->indexes[d->n_indexes++] = x;
 }
 
 enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *requested,
                                bool global, const struct api_list *definitions,
                                Tercet__Pb__TableDescriptor *d) {
-    Tercet__Pb__IndexDescriptor *x = alloc_zeroed(1, sizeof *x);
+    Tercet__Pb__IndexDescriptor *x = tc_calloc(1, sizeof *x);
     tercet__pb__index_descriptor__init(x);
     x->id = schema_take_index_id(d);
     x->global = global;

@@ -1,4 +1,5 @@
 /* Converts a resource policy between the client's form and the stored form. */
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "core/cluster/format_levels.h"
 #include "iam/account.h"
@@ -8,8 +9,6 @@
 #include "router/exec/policies/exec_policy.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/records/exec_record.h"
-
-#include <stdlib.h>
 
 #define INVALID "One or more parameter values were invalid: "
 
@@ -100,8 +99,7 @@ static enum api_error compile(struct exec_op *op, struct tc_slice document,
 static void store(struct exec_op *op, struct tc_slice document,
                   Tercet__Pb__ResourcePolicy **stored) {
     if (*stored == NULL) {
-        *stored = malloc(sizeof **stored);
-        TC_ASSERT(*stored != NULL);
+        *stored = tc_malloc(sizeof **stored);
         tercet__pb__resource_policy__init(*stored);
     }
     Tercet__Pb__ResourcePolicy *p = *stored;

@@ -1,5 +1,6 @@
 #include "router/exec/replicas/exec_replicator.h"
 
+#include "base/alloc.h"
 #include "base/utf8.h"
 #include "cluster/catalog/replicator.h"
 #include "daemon/worker.h"
@@ -9,7 +10,6 @@
 #include "telemetry/tracing/tracing.h"
 
 #include <pthread.h>
-#include <stdlib.h>
 
 enum {
     CHANGE_MS = 15000,
@@ -41,8 +41,7 @@ struct calling {
 };
 
 struct exec_replicators *exec_replicators_new(struct rpc *rpc) {
-    struct exec_replicators *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct exec_replicators *r = tc_calloc(1, sizeof *r);
     r->rpc = rpc;
     pthread_mutex_init(&r->lock, NULL);
     pthread_cond_init(&r->idle, NULL);

@@ -1,6 +1,6 @@
 #include "router/exec/streams/exec_capture.h"
 
-#include <stdlib.h>
+#include "base/array.h"
 
 #define STREAM   TERCET__PB__CAPTURE_KIND__CAPTURE_STREAM
 #define KINESIS  TERCET__PB__CAPTURE_KIND__CAPTURE_KINESIS
@@ -63,17 +63,14 @@ static void prune_captures(Tercet__Pb__TableDescriptor *d, Tercet__Pb__CaptureKi
 static Tercet__Pb__Capture *add_capture(Tercet__Pb__TableDescriptor *d,
                                         Tercet__Pb__CaptureKind kind, Tercet__Pb__CaptureView view,
                                         uint64_t now_ms) {
-    Tercet__Pb__Capture *added = malloc(sizeof *added);
-    TC_ASSERT(added != NULL);
+    Tercet__Pb__Capture *added = tc_malloc(sizeof *added);
     tercet__pb__capture__init(added);
     added->id = schema_next_capture_id(d, now_ms);
     added->kind = kind;
     added->view = view;
     added->state = ENABLING;
     prune_captures(d, kind, kind == KINESIS ? EXEC_OLD_DESTINATIONS_MAX : 0);
-    Tercet__Pb__Capture **grown = realloc(d->captures, (d->n_captures + 1) * sizeof *grown);
-    TC_ASSERT(grown != NULL);
-    d->captures = grown;
+    TC_RESIZE(d->captures, d->n_captures + 1);
     d->captures[d->n_captures++] = added;
     d->schema_version++;
     return added;

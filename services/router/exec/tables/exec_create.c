@@ -1,10 +1,10 @@
 /* CreateTable. The router writes the table record, and autoadmin then places the partitions. */
+#include "base/alloc.h"
 #include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/policies/exec_policy.h"
 #include "router/exec/streams/exec_settle.h"
 #include "router/exec/tables/exec_encryption.h"
 
-#include <stdlib.h>
 #include <sys/random.h>
 
 static void set_uuid(Tercet__Pb__TableDescriptor *d) {
@@ -17,8 +17,7 @@ static void set_uuid(Tercet__Pb__TableDescriptor *d) {
 }
 
 static Tercet__Pb__KeyAttribute *new_key(const struct api_create_table *in, struct tc_slice name) {
-    Tercet__Pb__KeyAttribute *k = malloc(sizeof *k);
-    TC_ASSERT(k != NULL);
+    Tercet__Pb__KeyAttribute *k = tc_malloc(sizeof *k);
     tercet__pb__key_attribute__init(k);
     exec__set_attribute_name(&k->name, name);
     exec__set_text(&k->type, tc_slice_str(exec__attribute_type(&in->attribute_definitions, name)));
@@ -28,8 +27,7 @@ static Tercet__Pb__KeyAttribute *new_key(const struct api_create_table *in, stru
 /* The decoder has checked that the HASH key comes first. */
 static void set_keys(const struct api_create_table *in, Tercet__Pb__TableDescriptor *d) {
     const struct api_key_element *k = in->key_schema.items;
-    d->keys = calloc(in->key_schema.count, sizeof *d->keys);
-    TC_ASSERT(d->keys != NULL);
+    d->keys = tc_calloc(in->key_schema.count, sizeof *d->keys);
     d->n_keys = in->key_schema.count;
     for (size_t i = 0; i < d->n_keys; i++)
         d->keys[i] = new_key(in, k[i].name);
@@ -121,8 +119,7 @@ static void check_quota(struct exec_op *op) {
 static void create_table(struct exec_op *op) {
     const struct api_create_table *in = op->req->input;
     struct exec_settings c = exec__settings(op);
-    Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
-    TC_ASSERT(d != NULL);
+    Tercet__Pb__TableDescriptor *d = tc_malloc(sizeof *d);
     op->state = d;
     op->free_state = free_descriptor;
     enum api_error error = exec__new_table(&c, in, d);

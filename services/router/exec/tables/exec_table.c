@@ -1,6 +1,7 @@
 /* Reads and writes table records. */
 #include "router/exec/tables/exec_table.h"
 
+#include "base/alloc.h"
 #include "base/mutant.h"
 #include "engine/system/system.h"
 #include "router/exec/access/exec_access.h"
@@ -10,7 +11,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     POLL_INTERVAL_NS = 20000000,
@@ -196,8 +196,7 @@ struct exec_settings exec__settings(struct exec_op *op) {
 }
 
 void exec__set_text(char **field, struct tc_slice text) {
-    char *copy = malloc(text.len + 1);
-    TC_ASSERT(copy != NULL);
+    char *copy = tc_malloc(text.len + 1);
     if (text.len)
         memcpy(copy, text.data, text.len);
     copy[text.len] = '\0';
@@ -211,8 +210,7 @@ void exec__set_attribute_name(ProtobufCBinaryData *field, struct tc_slice name) 
         name = tc_slice_cut(&name, 0);
     uint8_t *copy = NULL;
     if (name.len > 0) {
-        copy = malloc(name.len);
-        TC_ASSERT(copy != NULL);
+        copy = tc_malloc(name.len);
         memcpy(copy, name.data, name.len);
     }
     free(field->data);

@@ -9,12 +9,12 @@
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
+#include "base/array.h"
 #include "core/cluster/format_levels.h"
 #include "core/json/json.h"
 #include "schema/arn.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 /* ---- parameters */
 
@@ -136,8 +136,7 @@ static size_t find_tag(struct tag_set set, struct tc_slice key, bool *ret_found)
 }
 
 static Tercet__Pb__Tag *new_tag(struct tc_slice key) {
-    Tercet__Pb__Tag *t = malloc(sizeof *t);
-    TC_ASSERT(t != NULL);
+    Tercet__Pb__Tag *t = tc_malloc(sizeof *t);
     tercet__pb__tag__init(t);
     exec__set_text(&t->key, key);
     return t;
@@ -147,8 +146,7 @@ static void put_tag(struct tag_set set, const struct api_tag *tag) {
     bool found;
     size_t at = find_tag(set, tag->key, &found);
     if (!found) {
-        *set.tags = realloc(*set.tags, (*set.count + 1) * sizeof **set.tags);
-        TC_ASSERT(*set.tags != NULL);
+        TC_RESIZE(*set.tags, *set.count + 1);
         memmove(*set.tags + at + 1, *set.tags + at, (*set.count - at) * sizeof **set.tags);
         (*set.tags)[at] = new_tag(tag->key);
         (*set.count)++;

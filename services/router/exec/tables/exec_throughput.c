@@ -1,10 +1,10 @@
 /* Provisioned throughput and billing modes. */
+#include "base/array.h"
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -113,10 +113,8 @@ enum api_error exec__note_change(const struct exec_settings *c, uint64_t **at, s
             (*at)[kept++] = (*at)[i];
     if (kept >= max)
         return exec__reject(c->diag, API_LIMIT_EXCEEDED, "Subscriber limit exceeded: %s", what);
-    uint64_t *grown = realloc(*at, (kept + 1) * sizeof *grown);
-    TC_ASSERT(grown != NULL);
-    grown[kept] = c->now_ms;
-    *at = grown;
+    TC_RESIZE(*at, kept + 1);
+    (*at)[kept] = c->now_ms;
     *count = kept + 1;
     return API_OK;
 }

@@ -2,9 +2,8 @@
  * lost, the group that holds the locks recovers them itself. */
 #include "router/exec/transactions/exec_transact.h"
 
+#include "base/alloc.h"
 #include "daemon/worker.h"
-
-#include <stdlib.h>
 
 enum {
     COMMIT_MS = 5000,
@@ -75,8 +74,7 @@ static void on_resolve_reply(struct route_call *c, tc_err err, const ProtobufCMe
 }
 
 static void send_resolve(struct finish *f, size_t first, size_t count) {
-    struct finish_call *call = calloc(1, sizeof *call);
-    TC_ASSERT(call != NULL);
+    struct finish_call *call = tc_calloc(1, sizeof *call);
     *call = (struct finish_call){.finish = f, .first = first, .count = count};
     call->call = (struct route_call){.kind = ROUTE_TXN,
                                      .table_id = f->locks[first].table_id,
@@ -118,13 +116,11 @@ uint64_t exec__transact_latest_hlc_ns(const struct transact *t) {
 }
 
 void exec__transact_resolve(struct transact *t, bool commit, void (*then)(struct transact *t)) {
-    struct finish *f = calloc(1, sizeof *f);
-    TC_ASSERT(f != NULL);
+    struct finish *f = tc_calloc(1, sizeof *f);
     *f =
         (struct finish){.route = t->op->exec->route, .commit = commit, .then = then, .transact = t};
-    f->locks = calloc(t->count, sizeof *f->locks);
-    f->list = calloc(t->count, sizeof(void *));
-    TC_ASSERT(f->locks != NULL && f->list != NULL);
+    f->locks = tc_calloc(t->count, sizeof *f->locks);
+    f->list = tc_calloc(t->count, sizeof(void *));
     memcpy(f->txid, t->txid, sizeof f->txid);
     tc_buf_append_slice(&f->home_key, tc_buf_slice(&t->actions[0].key));
     f->hlc_ns = exec__transact_latest_hlc_ns(t);

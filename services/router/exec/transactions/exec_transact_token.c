@@ -4,10 +4,9 @@
 #include "router/exec/tables/exec_table.h"
 #include "router/exec/transactions/exec_transact.h"
 
+#include "base/alloc.h"
 #include "core/key/key.h"
 #include "daemon/worker.h"
-
-#include <stdlib.h>
 
 enum {
     POLL_NS = 50000000, /* while the token table is being created */
@@ -50,8 +49,7 @@ static void create_table(struct transact *t) {
                                         .settings[SCHEMA_SETTING_DeletionProtectionEnabled] =
                                             API_TRUE};
     struct exec_settings settings = exec__settings(t->op);
-    Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
-    TC_ASSERT(d != NULL);
+    Tercet__Pb__TableDescriptor *d = tc_malloc(sizeof *d);
     if (exec__new_table(&settings, &in, d) == API_OK)
         exec__table_write(t->op, d, 0, record_written);
     else

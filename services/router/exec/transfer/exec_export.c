@@ -1,11 +1,11 @@
 /* ExportTableToPointInTime, DescribeExport and ListExports. The router only writes and reads job
  * records; tercet-backup runs the export. */
+#include "base/alloc.h"
 #include "core/cluster/format_levels.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/transfer/exec_job.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 enum {
     MINUTE_MS = 60 * 1000,
@@ -180,8 +180,7 @@ static void on_token_searched(struct exec_op *op, const struct system_record *fo
 
 static void source_read(struct exec_op *op, Tercet__Pb__TableDescriptor *d) {
     const struct api_export *in = op->req->input;
-    Tercet__Pb__ExportRecord *r = malloc(sizeof *r);
-    TC_ASSERT(r != NULL);
+    Tercet__Pb__ExportRecord *r = tc_malloc(sizeof *r);
     tercet__pb__export_record__init(r);
     tercet__pb__global_state__free_unpacked(d->global, NULL);
     d->global = NULL;

@@ -1,7 +1,7 @@
 /* Compiles an export's FilterSpecification into the programs that tercet-backup evaluates. */
 #include "router/exec/transfer/exec_job.h"
 
-#include <stdlib.h>
+#include "base/alloc.h"
 
 enum {
     FILTER_BYTES_MAX = 256 * 1024, /* the job's record must fit in one item */
@@ -49,8 +49,7 @@ enum api_error exec__set_export_filter(struct exec_op *op, const struct api_read
     struct tc_buf json = {0};
     if (!fits_table(op, r->table))
         return API_VALIDATION;
-    r->filter = malloc(sizeof *r->filter);
-    TC_ASSERT(r->filter != NULL);
+    r->filter = tc_malloc(sizeof *r->filter);
     tercet__pb__export_filter__init(r->filter);
     api_write_export_filter(&json, in);
     exec__set_text(&r->filter->specification, tc_buf_slice(&json));

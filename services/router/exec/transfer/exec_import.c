@@ -1,13 +1,12 @@
 /* ImportTable, DescribeImport and ListImports. ImportTable writes the job record and then the
  * record of the new table. If it is interrupted in between, a retry with the same token finishes
  * it. */
+#include "base/alloc.h"
 #include "core/cluster/format_levels.h"
 #include "router/access/access.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_encryption.h"
 #include "router/exec/transfer/exec_job.h"
-
-#include <stdlib.h>
 
 static void free_import(void *state) {
     tercet__pb__import_record__free_unpacked(state, NULL);
@@ -215,8 +214,7 @@ static void start_import(struct exec_op *op) {
 /* ---- ImportTable */
 
 static void set_header(const struct api_slices *names, Tercet__Pb__ImportRecord *r) {
-    r->header = calloc(names->count + 1, sizeof *r->header);
-    TC_ASSERT(r->header != NULL);
+    r->header = tc_calloc(names->count + 1, sizeof *r->header);
     r->n_header = names->count;
     for (size_t i = 0; i < names->count; i++)
         exec__set_text(&r->header[i], names->items[i]);
@@ -243,9 +241,8 @@ static void set_job(const struct api_import *in, Tercet__Pb__ImportRecord *r) {
 static void prepare_import(struct exec_op *op) {
     const struct api_import *in = op->req->input;
     struct exec_settings c = exec__settings(op);
-    Tercet__Pb__ImportRecord *r = malloc(sizeof *r);
-    Tercet__Pb__TableDescriptor *d = malloc(sizeof *d);
-    TC_ASSERT(r != NULL && d != NULL);
+    Tercet__Pb__ImportRecord *r = tc_malloc(sizeof *r);
+    Tercet__Pb__TableDescriptor *d = tc_malloc(sizeof *d);
     tercet__pb__import_record__init(r);
     r->table = d;
     r->asked_ms = c.now_ms;
