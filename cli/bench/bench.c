@@ -1,7 +1,7 @@
 /* `tercet bench`: measure throughput and latency with the YCSB core workloads. */
 #include "bench.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
 #include "cli/transfer/table_info.h"
@@ -148,8 +148,7 @@ static int load_and_measure(struct options *o, struct bench_run *r) {
     if (!ensure_table(&r->target, &fresh))
         return 1;
     struct progress p = {.records = o->records};
-    p.seconds = calloc(SECONDS_MAX, sizeof *p.seconds);
-    TC_ASSERT(p.seconds != NULL);
+    p.seconds = tc_calloc(SECONDS_MAX, sizeof *p.seconds);
     r->second = print_second;
     r->user = &p;
     r->records = o->records;

@@ -1,13 +1,12 @@
 /* Generates load with one connection per concurrent request, all on one thread. */
 #include "bench.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "core/json/json.h"
 #include "http/sigv4/sigv4.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <time.h>
 
 enum {
@@ -285,8 +284,7 @@ static void run_load(struct load *l) {
 tc_err bench_load(const struct bench_run *run) {
     struct load l = {
         .run = run, .signer = sigv4_new(), .driver = http_driver_new(run->connections)};
-    l.workers = calloc(run->connections, sizeof *l.workers);
-    TC_ASSERT(l.workers != NULL);
+    l.workers = tc_calloc(run->connections, sizeof *l.workers);
     for (uint32_t i = 0; i < run->connections; i++) {
         worker_init(&l.workers[i], &run->target);
         l.workers[i].load = &l;

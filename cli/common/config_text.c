@@ -1,8 +1,6 @@
 #include "config_text.h"
 
-#include "base/assert.h"
-
-#include <stdlib.h>
+#include "base/alloc.h"
 
 /* ---- reading */
 
@@ -10,9 +8,8 @@ void config_text_parse(const char *text, struct config_text *ret_config) {
     size_t len = strlen(text), line_count = 0;
     for (size_t at = 0; at < len; at += daemon_config_line_bytes(text + at))
         line_count++;
-    struct config_text c = {.entries = calloc(line_count + 1, sizeof c.entries[0]),
-                            .storage = malloc(2 * (len + 1))};
-    TC_ASSERT(c.entries != NULL && c.storage != NULL);
+    struct config_text c = {.entries = tc_calloc(line_count + 1, sizeof c.entries[0]),
+                            .storage = tc_malloc(2 * (len + 1))};
     const char *written = memcpy(c.storage, text, len + 1), *section = "";
     char *parsed = memcpy(c.storage + len + 1, text, len + 1);
     for (size_t at = 0; at < len; at += c.entries[c.count++].text.len) {

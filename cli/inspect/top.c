@@ -1,6 +1,6 @@
 /* `tercet top`: the throughput of tables and nodes, from successive samples of each replica's
  * counters. */
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/map.h"
 #include "base/sort.h"
 #include "cli/commands.h"
@@ -282,8 +282,7 @@ static int sample_and_print(struct top *t, uint64_t interval_ms, uint64_t count)
 
 static int run_top(const struct command_call *call) {
     struct top t = {.cluster = call->cluster, .json = call->json};
-    t.nodes = calloc(t.cluster->storage_count + 1, sizeof *t.nodes);
-    TC_ASSERT(t.nodes != NULL);
+    t.nodes = tc_calloc(t.cluster->storage_count + 1, sizeof *t.nodes);
     uint64_t count = options.count == 0 && call->json ? 1 : options.count;
     int code = sample_and_print(&t, options.interval_s * 1000, count);
     size_t at = 0;

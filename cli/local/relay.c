@@ -1,6 +1,6 @@
 #include "relay.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "cluster/admin/clock.h"
 #include "process.h"
@@ -11,7 +11,6 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 enum {
@@ -130,8 +129,7 @@ static void receive(struct side *s, uint64_t now_ms) {
         s->has_ended = len == 0 || errno != EAGAIN;
         return;
     }
-    struct chunk *chunk = malloc(sizeof *chunk + (size_t)len);
-    TC_ASSERT(chunk != NULL);
+    struct chunk *chunk = tc_malloc(sizeof *chunk + (size_t)len);
     *chunk = (struct chunk){.read_ms = now_ms, .len = (size_t)len};
     memcpy(chunk->data, data, chunk->len);
     *(s->first ? &s->last->next : &s->first) = chunk;

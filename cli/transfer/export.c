@@ -1,6 +1,7 @@
 /* `tercet export`: write a table to files in the layout of DynamoDB's exports. */
 #include "export.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "bucket_retry.h"
 #include "cli/commands.h"
@@ -114,8 +115,7 @@ static tc_err begin_new(struct export_run *run, const struct options *o,
     run->started_ms = posix_wall_ms();
     transfer_export_id(run->started_ms, (uint32_t)random_seed(), run->id);
     run->segment_count = (uint32_t)o->connections * SEGMENTS_PER_CONNECTION;
-    run->segments = calloc(run->segment_count, sizeof *run->segments);
-    TC_ASSERT(run->segments != NULL);
+    run->segments = tc_calloc(run->segment_count, sizeof *run->segments);
     run->out = open_export(run, bucket);
     TC_TRY(transfer_export_begin(run->out));
     return export_state_save(run);

@@ -1,10 +1,8 @@
 #include "export.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "core/json/json_fields.h"
 #include "core/json/json_view.h"
-
-#include <stdlib.h>
 
 enum {
     VERSION = 1,
@@ -48,11 +46,7 @@ tc_err export_state_save(struct export_run *run) {
 /* ---- reading */
 
 static void add_segment(struct export_run *run, struct tc_slice text) {
-    if ((run->segment_count & (run->segment_count - 1)) == 0) {
-        size_t cap = run->segment_count ? run->segment_count * 2 : 1;
-        run->segments = realloc(run->segments, cap * sizeof *run->segments);
-        TC_ASSERT(run->segments != NULL);
-    }
+    TC_GROW(run->segments, run->segment_count);
     struct export_segment s = {.done = tc_slice_eq(text, tc_slice_str(DONE))};
     if (!s.done)
         tc_buf_append_slice(&s.next, text);

@@ -1,11 +1,9 @@
 /* Puts the exports among an import's files in order, and checks that they form a chain. */
 #include "import.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/map.h"
 #include "cli/common/printable.h"
-
-#include <stdlib.h>
 
 #define SHARED_DATA TRANSFER_FOLDER "data/"
 
@@ -41,9 +39,8 @@ static tc_err drop_shared_data(struct import_files *f, struct tc_buf *why) {
 
 /* Put the exports' files first, in the order of f->links. Other files follow as they were given. */
 static void reorder_files(struct import_files *f) {
-    struct import_file *ordered = calloc(f->count + 1, sizeof *ordered);
+    struct import_file *ordered = tc_calloc(f->count + 1, sizeof *ordered);
     size_t count = 0;
-    TC_ASSERT(ordered != NULL);
     for (size_t k = 0; k <= f->link_count; k++)
         for (size_t i = 0; i < f->count; i++)
             if (f->files[i].link == (k < f->link_count ? f->links[k].position : 0))

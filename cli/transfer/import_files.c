@@ -1,6 +1,6 @@
 #include "import.h"
 
-#include "base/assert.h"
+#include "base/array.h"
 #include "bucket_retry.h"
 #include "cli/common/printable.h"
 #include "transfer/layout.h"
@@ -11,33 +11,21 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-static char *copy_string(const char *text) {
-    char *c = strdup(text);
-    TC_ASSERT(c != NULL);
-    return c;
-}
-
 static void add_file(struct import_files *f, struct import_file file) {
-    if ((f->count & (f->count - 1)) == 0) {
-        size_t cap = f->count ? f->count * 2 : 1;
-        f->files = realloc(f->files, cap * sizeof *f->files);
-        TC_ASSERT(f->files != NULL);
-    }
+    TC_GROW(f->files, f->count);
     f->files[f->count++] = file;
     f->bytes += file.bytes;
 }
 
 static void add_place(struct import_files *f, struct transfer_place *place) {
-    f->places = realloc(f->places, (f->place_count + 1) * sizeof *f->places);
-    TC_ASSERT(f->places != NULL);
+    TC_RESIZE(f->places, f->place_count + 1);
     f->places[f->place_count++] = place;
     free(f->last_folder);
     f->last_folder = NULL;
 }
 
 static void add_link(struct import_files *f, struct transfer_link link, const char *label) {
-    f->links = realloc(f->links, (f->link_count + 1) * sizeof *f->links);
-    TC_ASSERT(f->links != NULL);
+    TC_RESIZE(f->links, f->link_count + 1);
     link.label = label;
     link.position = f->link_count + 1;
     f->links[f->link_count++] = link;
@@ -67,8 +55,8 @@ static bool add_found_files(struct import_files *f, struct transfer_place *place
         tc_buf_printf(&label, "%s%s", shown, name);
         tc_buf_append_u8(&label, 0);
         add_file(f, (struct import_file){.place = place,
-                                         .name = copy_string(name),
-                                         .label = copy_string((const char *)label.data),
+                                         .name = tc_strdup(name),
+                                         .label = tc_strdup((const char *)label.data),
                                          .bytes = found.files[i].bytes,
                                          .version = found.files[i].version,
                                          .items = found.files[i].items,
@@ -182,7 +170,7 @@ static bool add_path(struct import_files *f, const char *argument) {
         if (transfer_place_dir(path, false, &place) != TC_OK)
             return report_error(argument, strerrordesc_np(errno));
         add_place(f, place);
-        f->last_folder = copy_string(path);
+        f->last_folder = tc_strdup(path);
     }
     struct transfer_place *folder = f->places[f->place_count - 1];
     uint64_t bytes = 0;
@@ -190,8 +178,8 @@ static bool add_path(struct import_files *f, const char *argument) {
     if (err != TC_OK)
         return report_error(argument, transfer_place_why(folder, err));
     add_file(f, (struct import_file){.place = folder,
-                                     .name = copy_string(last),
-                                     .label = copy_string(argument),
+                                     .name = tc_strdup(last),
+                                     .label = tc_strdup(argument),
                                      .bytes = bytes,
                                      .version = folder->version,
                                      .items = TRANSFER_ITEMS_UNKNOWN});
@@ -206,8 +194,8 @@ bool import_files_add(struct import_files *f, const char *argument,
     if (f->has_input)
         return report_error(argument, "standard input can be read only once");
     f->has_input = true;
-    add_file(f, (struct import_file){.name = copy_string("-"),
-                                     .label = copy_string("standard input"),
+    add_file(f, (struct import_file){.name = tc_strdup("-"),
+                                     .label = tc_strdup("standard input"),
                                      .items = TRANSFER_ITEMS_UNKNOWN});
     return true;
 }

@@ -1,14 +1,13 @@
 /* Writes rows to the table with concurrent BatchWriteItem requests. */
 #include "import.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/backoff.h"
 #include "base/map.h"
 #include "core/item/api_limits.h"
 #include "core/json/json_fields.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
     ITEMS_MAX = API_BATCH_WRITE_MAX,
@@ -260,14 +259,12 @@ const char *import_load_why(const struct import_load *l) {
 
 struct import_load *import_load_new(struct client *client, const struct table_info *table,
                                     uint32_t connections, struct import_state *state) {
-    struct import_load *l = calloc(1, sizeof *l);
-    TC_ASSERT(l != NULL);
+    struct import_load *l = tc_calloc(1, sizeof *l);
     *l = (struct import_load){.client = client,
                               .table = table->name,
                               .state = state,
-                              .batches = calloc(connections, sizeof *l->batches),
+                              .batches = tc_calloc(connections, sizeof *l->batches),
                               .batch_count = connections};
-    TC_ASSERT(l->batches != NULL);
     for (size_t i = 0; i < connections; i++) {
         struct batch *b = &l->batches[i];
         b->load = l;

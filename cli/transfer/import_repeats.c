@@ -2,7 +2,7 @@
  * and line in `lo`, and in `hi` the time of a change record, or 0. */
 #include "import.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "cli/common/printable.h"
 #include "env/posix/posix.h"
 #include "transfer/tally.h"
@@ -50,8 +50,7 @@ static void on_replaced(void *user, struct tc_hash128 earlier, struct tc_hash128
 
 struct import_repeats *import_repeats_new(const struct import_files *files,
                                           struct progress *progress, const volatile int *stop) {
-    struct import_repeats *r = calloc(1, sizeof *r);
-    TC_ASSERT(r != NULL);
+    struct import_repeats *r = tc_calloc(1, sizeof *r);
     const char *tmp = getenv("TMPDIR");
     *r = (struct import_repeats){.files = files, .progress = progress, .stop = stop};
     posix_fs_init(&r->fs);

@@ -2,7 +2,7 @@
  * are written once the mark has passed them, and then the state that counts them. */
 #include "import.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/hash.h"
 #include "base/sort.h"
 #include "cli/common/printable.h"
@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 enum {
@@ -121,8 +120,7 @@ void import_state_begin(struct import_state *s) {
 /* ---- bad rows */
 
 void import_state_bad(struct import_state *s, struct import_at at, uint64_t line, const char *why) {
-    const struct bad b = {.at = at, .line = line, .why = strdup(why)};
-    TC_ASSERT(b.why != NULL);
+    const struct bad b = {.at = at, .line = line, .why = tc_strdup(why)};
     tc_buf_append(&s->pending, &b, sizeof b);
 }
 
