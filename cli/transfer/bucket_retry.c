@@ -1,10 +1,10 @@
 #include "bucket_retry.h"
 
 #include "cli/common/printable.h"
+#include "env/posix/millis.h"
 #include "interrupt.h"
 
 #include <stdio.h>
-#include <time.h>
 
 enum {
     BUDGET_MS = 120000,
@@ -13,13 +13,11 @@ enum {
 static bool wait_to_retry(void *user, uint32_t delay_ms, const char *why) {
     (void)user;
     const volatile int *stop = interrupt_install();
-    const struct timespec delay = {.tv_sec = delay_ms / 1000,
-                                   .tv_nsec = (long)(delay_ms % 1000) * 1000000};
     if (*stop)
         return false;
     printable_fprintf(stderr, "tercet: request to the bucket failed, retrying in %.1f s: %s\n",
                       delay_ms / 1000.0, why);
-    (void)nanosleep(&delay, NULL); /* a signal ends it early */
+    posix_sleep_ms(delay_ms); /* a signal ends it early */
     return !*stop;
 }
 

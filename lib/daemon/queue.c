@@ -1,6 +1,6 @@
 #include "daemon/queue.h"
 
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 
 #include <time.h>
 
@@ -16,7 +16,7 @@ bool daemon_cond_wait(pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t unti
     const struct timespec until = {(time_t)(until_ms / 1000), (long)(until_ms % 1000) * 1000000};
     if (until_ms == UINT64_MAX)
         pthread_cond_wait(cond, lock);
-    else if (posix_mono_ns() / 1000000 < until_ms)
+    else if (posix_mono_ms() < until_ms)
         pthread_cond_timedwait(cond, lock, &until);
     else
         return false;

@@ -3,10 +3,10 @@
 
 #include "base/backoff.h"
 #include "base/mutant.h"
+#include "env/posix/millis.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define BACKOFF_FIRST_MS 50u
 #define BACKOFF_MAX_MS   5000u
@@ -17,11 +17,6 @@
 /* Exponential backoff with full jitter, so that many clients do not retry in step. */
 static uint64_t backoff_ms(struct objstore_s3 *s, uint32_t attempt) {
     return tc_prng_below(&s->prng, tc_backoff(BACKOFF_FIRST_MS, attempt, BACKOFF_MAX_MS) + 1);
-}
-
-static void pause_ms(uint64_t ms) {
-    struct timespec t = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000 * 1000000)};
-    nanosleep(&t, NULL);
 }
 
 static void reject_redirect(struct objstore_s3 *s, const struct s3_response *a) {
@@ -100,7 +95,7 @@ tc_err s3__request(struct objstore_s3 *s, const struct s3_request *req,
         uint64_t wait_ms = backoff_ms(s, tried);
         if (next != S3_RETRY || tried + 1 == attempts_max || spent_ms + wait_ms >= deadline_ms)
             break;
-        pause_ms(wait_ms);
+        posix_sleep_ms(wait_ms);
     }
     bool definitive = err == TC_OK || err == TC_ENOTFOUND || err == TC_EEXISTS || err == TC_EEND;
     if (definitive)

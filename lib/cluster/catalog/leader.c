@@ -3,17 +3,16 @@
 
 #include "base/assert.h"
 #include "base/minmax.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "proto/bytes.h"
 #include "rpc/message.h"
 
 #include <pthread.h>
 #include <sys/random.h>
-#include <time.h>
 
 enum {
     ATTEMPT_MS = 1000,
-    PAUSE_NS = 30 * 1000 * 1000,
+    PAUSE_MS = 30,
     WALK_MAX = 16,      /* up to this many nodes are simply tried in turn */
     SEARCH_WINDOW = 64, /* nodes that a search asks at once */
     SEARCH_MS = 300,
@@ -162,11 +161,6 @@ static void switch_to_next_node(struct catalog *s, const Tercet__Pb__Partition *
 
 /* ---- retrying */
 
-static void pause_briefly(void) {
-    struct timespec t = {.tv_nsec = PAUSE_NS};
-    nanosleep(&t, NULL);
-}
-
 static bool should_retry(tc_err err, uint64_t until_ns) {
     enum tc_err_class class = tc_err_class(err);
     return class != TC_CLASS_NONE && posix_mono_ns() < until_ns;
@@ -195,6 +189,6 @@ tc_err catalog__call_leader(struct catalog *s, const struct catalog_request *q,
             return err;
         switch_to_next_node(s, routing_hint_of(*ret_reply), until_ns);
         protobuf_c_message_free_unpacked(*ret_reply, NULL);
-        pause_briefly();
+        posix_sleep_ms(PAUSE_MS);
     }
 }

@@ -1,8 +1,6 @@
 #include "daemon/process/directory_lock.h"
 
-#include "env/posix/posix.h"
-
-#include <time.h>
+#include "env/posix/millis.h"
 
 enum {
     RETRY_MS = 50,
@@ -17,10 +15,9 @@ static tc_err create_directory(const char *folder) {
 
 static tc_err lock_directory(const char *folder, long *ret_pid) {
     uint64_t until_ns = posix_mono_ns() + (uint64_t)DAEMON_DIRECTORY_WAIT_MS * 1000000u;
-    struct timespec pause = {.tv_nsec = RETRY_MS * 1000000L};
     tc_err err;
     while ((err = posix_lock(folder, ret_pid)) == TC_EBUSY && posix_mono_ns() < until_ns)
-        nanosleep(&pause, NULL);
+        posix_sleep_ms(RETRY_MS);
     return err;
 }
 

@@ -1,5 +1,7 @@
 #include "daemon/process/scheduling.h"
 
+#include "base/minmax.h"
+
 #include <dirent.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -58,9 +60,7 @@ int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_n
         return CHECK_INTERVAL_MS;
     t->starved_checks = 0;
     t->uses_batch = false;
-    t->backoff_ms = t->backoff_ms * 2 < BACKOFF_MS_MIN   ? BACKOFF_MS_MIN
-                    : t->backoff_ms * 2 > BACKOFF_MS_MAX ? BACKOFF_MS_MAX
-                                                         : t->backoff_ms * 2;
+    t->backoff_ms = min_u64(max_u64(2 * t->backoff_ms, BACKOFF_MS_MIN), BACKOFF_MS_MAX);
     return (int)t->backoff_ms;
 }
 

@@ -1,15 +1,11 @@
 #include "router/exec/exec_traffic.h"
 
 #include "engine/system/system.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "proto/arena.h"
 
-static uint64_t mono_ms(void) {
-    return posix_mono_ns() / 1000000;
-}
-
 struct traffic *exec_traffic_new(void) {
-    return traffic_new(mono_ms());
+    return traffic_new(posix_mono_ms());
 }
 
 void exec_traffic_record(struct traffic *traffic, const struct traffic_event *event) {
@@ -22,7 +18,7 @@ static void serve_history(void *user, struct rpc_call *call, struct tc_slice pay
     const Tercet__Pb__TrafficRequest *request =
         proto_arena_unpack(&arena, &tercet__pb__traffic_request__descriptor, payload);
     const Tercet__Pb__TrafficReply *reply =
-        request ? traffic_read(user, request, posix_wall_ms(), mono_ms(), &arena) : NULL;
+        request ? traffic_read(user, request, posix_wall_ms(), posix_mono_ms(), &arena) : NULL;
     if (reply)
         rpc_call_reply(call, TC_OK, proto_arena_pack(&arena, &reply->base));
     else
