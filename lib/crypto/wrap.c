@@ -1,6 +1,7 @@
 #include "crypto/wrap.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/reader.h"
 #include "crypto/cipher.h"
@@ -102,11 +103,6 @@ static tc_err wrap_and_verify(const struct crypto_root_key *k, struct crypto_ran
     return crypto_root_key_verify(k, tc_buf_slice(ret_wrapped), key, ret_why);
 }
 
-static void append_lenbytes(struct tc_buf *out, struct tc_slice bytes) {
-    tc_buf_append_varint(out, bytes.len);
-    tc_buf_append_slice(out, bytes);
-}
-
 static tc_err append_wrapping(struct tc_buf *header, const struct crypto_root_key *k,
                               struct crypto_random *random, const struct crypto_key *envelope,
                               struct tc_buf *ret_why) {
@@ -114,8 +110,8 @@ static tc_err append_wrapping(struct tc_buf *header, const struct crypto_root_ke
     TC_ASSERT(crypto_root_name_is_valid(tc_slice_str(k->name)));
     tc_err err = wrap_and_verify(k, random, envelope, &wrapped, &why);
     if (err == TC_OK) {
-        append_lenbytes(header, tc_slice_str(k->name));
-        append_lenbytes(header, tc_buf_slice(&wrapped));
+        tc_buf_append_lenbytes(header, tc_slice_str(k->name));
+        tc_buf_append_lenbytes(header, tc_buf_slice(&wrapped));
     } else {
         tc_buf_printf(ret_why, "cannot use the root key %s: %.*s", k->name,
                       TC_SLICE_ARGS(tc_buf_slice(&why)));

@@ -3,6 +3,7 @@
  * A gRPC server has one list of CAs, and does not report which of them issued a client's
  * certificate. Its handshake therefore only keeps strangers out, and the certificate is verified
  * again here, against the CA of the one region that it names. rpc->tls.lock guards the state. */
+#include "base/map_free.h"
 #include "rpc/region.h"
 #include "rpc/rpc_private.h"
 
@@ -100,17 +101,9 @@ static const char *verify_chain(certificates *chain, struct tc_slice ca_pem, uns
 
 /* ---- the trusted CAs */
 
-static void free_strings(struct tc_map *map) {
-    struct tc_slice key;
-    void *text;
-    for (size_t at = 0; tc_map_next(map, &at, &key, &text);)
-        free(text);
-    tc_map_deinit(map);
-}
-
 void rpc__trust_deinit(struct rpc__trust *t) {
-    free_strings(&t->cas);
-    free_strings(&t->verified);
+    tc_map_free_all(&t->cas);
+    tc_map_free_all(&t->verified);
     free(t->own_ca);
 }
 
@@ -137,7 +130,7 @@ tc_err rpc_region_trust(struct rpc *rpc, const char *region, const char *ca_pem)
     TC_ASSERT(rpc->region[0] != '\0');
     pthread_mutex_lock(&rpc->tls.lock);
     free(pem ? tc_map_put(&t->cas, key, pem) : tc_map_del(&t->cas, key));
-    free_strings(&t->verified);
+    tc_map_free_all(&t->verified);
     __atomic_add_fetch(&rpc->tls.version, 1, __ATOMIC_RELEASE);
     pthread_mutex_unlock(&rpc->tls.lock);
     return ca_pem && pem == NULL ? TC_EINVAL : TC_OK;
@@ -195,7 +188,7 @@ const char *rpc__trust_check_client(struct rpc *rpc, grpc_call *call,
 
     pthread_mutex_lock(&rpc->tls.lock);
     if (rpc__now_ns() >= t->verified_until_ns || t->verified.count >= VERIFIED_MAX) {
-        free_strings(&t->verified);
+        tc_map_free_all(&t->verified);
         t->verified_until_ns = rpc__now_ns() + VERIFIED_MS * UINT64_C(1000000);
     }
     const char *known = tc_map_get(&t->verified, tc_buf_slice(&pem));

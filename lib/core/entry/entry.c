@@ -1,12 +1,8 @@
 #include "core/entry/entry.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "core/entry/change.h"
-
-static void append_lenbytes(struct tc_buf *out, struct tc_slice s) {
-    tc_buf_append_varint(out, s.len);
-    tc_buf_append_slice(out, s);
-}
 
 static uint8_t version_of(const struct entry_write *w) {
     if (w->period > 0)
@@ -27,18 +23,18 @@ void entry_write_encode(const struct entry_write *w, const struct entry_mutation
     for (size_t i = 0; i < count; i++) {
         TC_ASSERT(TC_IMPLIES(mutations[i].op == ENTRY_DELETE, mutations[i].item.len == 0));
         tc_buf_append_u8(out, (uint8_t)mutations[i].op);
-        append_lenbytes(out, mutations[i].key);
-        append_lenbytes(out, mutations[i].item);
+        tc_buf_append_lenbytes(out, mutations[i].key);
+        tc_buf_append_lenbytes(out, mutations[i].item);
     }
     if (version >= ENTRY_VERSION_ANSWER)
-        append_lenbytes(out, w->answer);
+        tc_buf_append_lenbytes(out, w->answer);
     if (version == ENTRY_VERSION_CHANGES) {
         tc_buf_append_varint(out, w->period);
-        append_lenbytes(out, w->changes);
+        tc_buf_append_lenbytes(out, w->changes);
     }
     tc_buf_append_varint(out, w->old_bytes);
     if (w->has_old)
-        append_lenbytes(out, w->old_item);
+        tc_buf_append_lenbytes(out, w->old_item);
 }
 
 /* Read one mutation from r. Return false if it is malformed. */

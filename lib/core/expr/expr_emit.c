@@ -1,5 +1,7 @@
 #include "core/expr/expr_private.h"
 
+#include "base/bytes.h"
+
 void expr__insert(struct tc_buf *out, size_t start, const void *bytes, size_t len) {
     TC_ASSERT(start <= out->len);
     size_t moved = out->len - start;
@@ -21,11 +23,6 @@ void expr__close_lenbytes(struct tc_buf *out, size_t start) {
     uint8_t bytes[10];
     size_t len = expr__varint(bytes, out->len - start);
     expr__insert(out, start, bytes, len);
-}
-
-static void emit_lenbytes(struct tc_buf *out, struct tc_slice s) {
-    tc_buf_append_varint(out, s.len);
-    tc_buf_append_slice(out, s);
 }
 
 static void emit_path(struct tc_buf *out, const struct expr_node *path) {
@@ -50,7 +47,7 @@ static void emit_operand(struct tc_buf *out, const struct expr_node *node) {
     if (node->op == OP_PATH) {
         emit_path(out, node);
     } else if (node->op == OP_VALUE) {
-        emit_lenbytes(out, node->text);
+        tc_buf_append_lenbytes(out, node->text);
     } else if (node->op == OP_IF_NOT_EXISTS) {
         emit_path(out, node->first);
         emit_operand(out, node->last);
@@ -128,7 +125,7 @@ static void emit_leaf(struct tc_buf *out, const struct expr_node *action) {
     if (action->op == OP_SET)
         emit_operand(out, action->last);
     else if (action->op == OP_ADD || action->op == OP_DELETE)
-        emit_lenbytes(out, action->last->text);
+        tc_buf_append_lenbytes(out, action->last->text);
 }
 
 /* Emit the trie for the actions in [from, end), whose paths share their first `depth` elements. */
@@ -147,7 +144,7 @@ static void emit_trie(struct tc_buf *out, struct expr_node *const *sorted, size_
         if (list)
             tc_buf_append_varint(out, e->index);
         else
-            emit_lenbytes(out, e->text);
+            tc_buf_append_lenbytes(out, e->text);
         size_t start = out->len;
         if (e->next)
             emit_trie(out, sorted, at, next, depth + 1);

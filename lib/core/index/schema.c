@@ -1,6 +1,7 @@
 /* Encodes, decodes and validates schemas. */
 #include "core/index/index.h"
 
+#include "base/bytes.h"
 #include "base/reader.h"
 
 enum {
@@ -86,14 +87,9 @@ static bool schema_ok(const struct index_schema *s) {
 
 /* ---- encoding */
 
-static void put_name(struct tc_buf *out, struct tc_slice name) {
-    tc_buf_append_varint(out, name.len);
-    tc_buf_append_slice(out, name);
-}
-
 static void put_attr(struct tc_buf *out, const struct index_attr *a) {
     tc_buf_append_u8(out, (uint8_t)a->type);
-    put_name(out, a->name);
+    tc_buf_append_lenbytes(out, a->name);
 }
 
 static void put_attrs(struct tc_buf *out, const struct index_attr *attrs, size_t count) {
@@ -107,12 +103,12 @@ static void put_def(struct tc_buf *out, const struct index_schema *s, const stru
     tc_buf_append_u8(out, d->global ? FLAG_GLOBAL : 0);
     tc_buf_append_u8(out, (uint8_t)d->projection);
     tc_buf_append_varint(out, d->table_id);
-    put_name(out, d->name);
+    tc_buf_append_lenbytes(out, d->name);
     put_attrs(out, d->hash, d->hash_count);
     put_attrs(out, d->range, d->range_count);
     tc_buf_append_u8(out, (uint8_t)d->attribute_count);
     for (size_t i = 0; i < d->attribute_count; i++)
-        put_name(out, s->attributes[d->attribute_at + i]);
+        tc_buf_append_lenbytes(out, s->attributes[d->attribute_at + i]);
 }
 
 tc_err index_schema_encode(const struct index_schema *s, struct tc_buf *out) {
@@ -125,7 +121,7 @@ tc_err index_schema_encode(const struct index_schema *s, struct tc_buf *out) {
     put_attr(out, &s->hash);
     if (s->has_range)
         put_attr(out, &s->range);
-    put_name(out, s->ttl);
+    tc_buf_append_lenbytes(out, s->ttl);
     tc_buf_append_varint(out, s->ttl_tag);
     tc_buf_append_u8(out, (uint8_t)s->def_count);
     for (size_t i = 0; i < s->def_count; i++)

@@ -1,11 +1,7 @@
 /* Encoding values and items. */
+#include "base/bytes.h"
 #include "core/item/item_private.h"
 #include "core/number/number.h"
-
-static void put_lenbytes(struct tc_buf *out, struct tc_slice bytes) {
-    tc_buf_append_varint(out, bytes.len);
-    tc_buf_append_slice(out, bytes);
-}
 
 static size_t varint_bytes(uint64_t v) {
     size_t count = 1;
@@ -16,12 +12,12 @@ static size_t varint_bytes(uint64_t v) {
 
 void item_put_string(struct tc_buf *out, struct tc_slice text) {
     tc_buf_append_u8(out, ITEM_S);
-    put_lenbytes(out, text);
+    tc_buf_append_lenbytes(out, text);
 }
 
 void item_put_binary(struct tc_buf *out, struct tc_slice bytes) {
     tc_buf_append_u8(out, ITEM_B);
-    put_lenbytes(out, bytes);
+    tc_buf_append_lenbytes(out, bytes);
 }
 
 void item_put_bool(struct tc_buf *out, bool value) {
@@ -43,7 +39,7 @@ tc_err item_put_number(struct tc_buf *out, struct tc_slice text) {
 void item_put_number_bytes(struct tc_buf *out, struct tc_slice number) {
     TC_ASSERT(number.len > 0 && number.len <= NUMBER_BYTES_MAX);
     tc_buf_append_u8(out, ITEM_N);
-    put_lenbytes(out, number);
+    tc_buf_append_lenbytes(out, number);
 }
 
 void item_put_value(struct tc_buf *out, struct item_value v) {
@@ -54,7 +50,7 @@ void item_put_value(struct tc_buf *out, struct item_value v) {
 void item_put_element(struct tc_buf *out, enum item_type of, struct tc_slice content) {
     TC_ASSERT(of >= ITEM_SS && of <= ITEM_BS);
     TC_ASSERT(TC_IMPLIES(of == ITEM_NS, content.len <= NUMBER_BYTES_MAX));
-    put_lenbytes(out, content);
+    tc_buf_append_lenbytes(out, content);
 }
 
 static void put_container_head(struct tc_buf *out, enum item_type type, uint64_t count,
@@ -108,7 +104,7 @@ static tc_err put_in_order(struct item_builder *b) {
 
 static void put_attributes(const struct item_builder *b, struct tc_buf *out) {
     for (size_t i = 0; i < b->count; i++) {
-        put_lenbytes(out, b->attrs[i].name);
+        tc_buf_append_lenbytes(out, b->attrs[i].name);
         tc_buf_append_slice(out, b->attrs[i].value);
     }
 }

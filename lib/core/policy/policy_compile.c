@@ -1,6 +1,7 @@
 /* The structure of a policy document. Where IAM reports only "Syntax errors in policy.", a second
  * sentence names the error. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "core/policy/policy_private.h"
 
 static const char *const document_elements[] = {"Version", "Id", "Statement", NULL};
@@ -69,18 +70,18 @@ static tc_err find_either(struct policy_compiler *c, const struct json_node *sta
 static bool is_word(struct tc_slice text, const char *symbols) {
     for (size_t i = 0; i < text.len; i++)
         if (!policy__is_alphanumeric(text.data[i]) &&
-            !policy__contains(tc_slice_str(symbols), text.data[i]))
+            !tc_slice_has_byte(tc_slice_str(symbols), text.data[i]))
             return false;
     return text.len > 0;
 }
 
 static tc_err check_action(struct policy_compiler *c, struct tc_slice action) {
-    if (!policy__contains(action, ':'))
+    if (!tc_slice_has_byte(action, ':'))
         return reject(c,
                       "Actions/Conditions must be prefaced by a vendor, e.g., iam, sdb, ec2, etc.");
     struct tc_slice name = action;
     const struct tc_slice vendor = tc_slice_cut(&name, ':');
-    if (policy__contains(name, ':'))
+    if (tc_slice_has_byte(name, ':'))
         return reject(c, "Actions/Condition can contain only one colon.");
     if (!is_word(vendor, "-."))
         return policy__reject(c->diag, "Vendor % is not valid", vendor);

@@ -1,6 +1,7 @@
 /* The Condition element. All conditions of a statement must hold, and a condition compares each
  * value in the request with a list of operands, of which one must match. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/encode.h"
 #include "core/number/number.h"
 #include "core/policy/policy_private.h"
@@ -150,7 +151,7 @@ bool policy_value_fits(const char *condition_operator, struct tc_slice text) {
 static tc_err compile_condition(struct policy_compiler *c, const struct json_node *list,
                                 struct policy_condition *k) {
     const enum value_type type = k->comparison->type;
-    if (!policy__contains(list->key, ':'))
+    if (!tc_slice_has_byte(list->key, ':'))
         return policy__reject(c->diag, "Conditions must be prefaced by a vendor. Found: %",
                               list->key);
     TC_TRY(policy__copy(c, list->key, &k->written_key));

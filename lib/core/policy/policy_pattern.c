@@ -1,6 +1,7 @@
 /* Text with wildcards and policy variables. A pattern is compiled to a list of pieces, so the value
  * of a variable is never scanned for wildcards. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/minmax.h"
 #include "core/policy/policy_private.h"
 
@@ -36,15 +37,15 @@ static struct tc_slice trim(struct tc_slice text) {
 
 /* Read what follows "${": KEY}, KEY, 'DEFAULT'}, or one of the escapes *}, ?} and $}. */
 static bool take_variable(struct tc_slice *rest, struct policy_piece *piece) {
-    if (!policy__contains(*rest, '}'))
+    if (!tc_slice_has_byte(*rest, '}'))
         return false;
     struct tc_slice inner = tc_slice_cut(rest, '}');
-    if (inner.len == 1 && policy__contains(TC_SLICE_LIT("*?$"), inner.data[0])) {
+    if (inner.len == 1 && tc_slice_has_byte(TC_SLICE_LIT("*?$"), inner.data[0])) {
         piece->text = inner;
         return true;
     }
     piece->type = PIECE_VARIABLE;
-    piece->has_default = policy__contains(inner, ',');
+    piece->has_default = tc_slice_has_byte(inner, ',');
     piece->key = trim(tc_slice_cut(&inner, ','));
     if (piece->has_default) {
         inner = trim(inner);
@@ -52,7 +53,7 @@ static bool take_variable(struct tc_slice *rest, struct policy_piece *piece) {
             return false;
         piece->text = tc_slice(inner.data + 1, inner.len - 2);
     }
-    return piece->key.len > 0 && !policy__contains(piece->key, '{');
+    return piece->key.len > 0 && !tc_slice_has_byte(piece->key, '{');
 }
 
 static bool begins_with_literal(struct tc_slice text, unsigned flags) {

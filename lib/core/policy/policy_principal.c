@@ -1,5 +1,6 @@
 /* The Principal and NotPrincipal elements. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "core/policy/policy_private.h"
 
 #define INVALID_PRINCIPAL "Invalid principal in policy: %"
@@ -47,7 +48,7 @@ static bool classify_aws(struct policy_principal *p) {
     if (!is_account(p->account))
         return false;
     if (is_session)
-        return policy__take(&rest, "assumed-role/") && policy__contains(rest, '/');
+        return policy__take(&rest, "assumed-role/") && tc_slice_has_byte(rest, '/');
     if (tc_slice_eq(rest, TC_SLICE_LIT("root")))
         p->type = PRINCIPAL_ACCOUNT;
     return p->type == PRINCIPAL_ACCOUNT || policy__take(&rest, "user/") ||
@@ -56,7 +57,7 @@ static bool classify_aws(struct policy_principal *p) {
 
 static bool classify(struct tc_slice group, struct policy_principal *p) {
     const bool is_aws = tc_slice_eq(group, TC_SLICE_LIT("AWS"));
-    if (p->name.len == 0 || policy__contains(p->name, '*')) {
+    if (p->name.len == 0 || tc_slice_has_byte(p->name, '*')) {
         p->type = PRINCIPAL_EVERYONE;
         return is_aws && p->name.len == 1;
     }

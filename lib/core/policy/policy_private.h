@@ -92,8 +92,6 @@ static inline bool policy__take(struct tc_slice *text, const char *prefix) {
     return true;
 }
 
-/* policy_text.c */
-bool policy__contains(struct tc_slice text, uint8_t c);
 /* Copy text into the policy's arena, as it is or in lower case. */
 TC_MUST_USE tc_err policy__copy(struct policy_compiler *c, struct tc_slice text,
                                 struct tc_slice *ret_copy);

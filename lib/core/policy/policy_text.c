@@ -7,10 +7,6 @@ enum {
     EXCERPT_BYTES_MAX = 160,
 };
 
-bool policy__contains(struct tc_slice text, uint8_t c) {
-    return text.len > 0 && memchr(text.data, c, text.len) != NULL;
-}
-
 tc_err policy__copy(struct policy_compiler *c, struct tc_slice text, struct tc_slice *ret_copy) {
     *ret_copy = tc_arena_dup(c->arena, text);
     return text.len > 0 && ret_copy->data == NULL ? TC_ENOMEM : TC_OK;

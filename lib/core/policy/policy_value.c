@@ -1,5 +1,6 @@
 #include "core/policy/policy_value.h"
 
+#include "base/bytes.h"
 #include "base/date.h"
 #include "core/policy/policy_private.h"
 
@@ -138,9 +139,9 @@ static bool parse_ipv6(struct tc_slice text, uint8_t *bytes) {
 }
 
 bool policy_network_parse(struct tc_slice text, struct policy_network *ret_network) {
-    const bool has_prefix = policy__contains(text, '/');
+    const bool has_prefix = tc_slice_has_byte(text, '/');
     const struct tc_slice address = tc_slice_cut(&text, '/');
-    const bool is_ipv6 = policy__contains(address, ':');
+    const bool is_ipv6 = tc_slice_has_byte(address, ':');
     struct policy_network n = {.address_bits = is_ipv6 ? 8 * IPV6_BYTES : 8 * IPV4_BYTES};
     n.prefix_bits = n.address_bits;
     if (!(is_ipv6 ? parse_ipv6(address, n.bytes) : parse_ipv4(address, n.bytes)) ||

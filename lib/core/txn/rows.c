@@ -1,4 +1,5 @@
 /* Encoding of the lock and outcome rows of transactions. */
+#include "base/bytes.h"
 #include "base/minmax.h"
 #include "base/reader.h"
 #include "core/txn/txn.h"
@@ -12,11 +13,6 @@ enum {
     READ_UNIT_BYTES = 4096,
 };
 
-static void append_lenbytes(struct tc_buf *out, struct tc_slice s) {
-    tc_buf_append_varint(out, s.len);
-    tc_buf_append_slice(out, s);
-}
-
 static void read_bytes(struct tc_reader *r, uint8_t *to, size_t len) {
     struct tc_slice s = tc_reader_bytes(r, len);
     if (s.len == len)
@@ -29,9 +25,9 @@ void txn_lock_encode(const struct txn_lock *l, struct tc_buf *out) {
     tc_buf_append(out, l->token, sizeof l->token);
     tc_buf_append_u64(out, l->lock);
     tc_buf_append_u64(out, l->home_table_id);
-    append_lenbytes(out, l->home_key);
+    tc_buf_append_lenbytes(out, l->home_key);
     tc_buf_append_u8(out, l->writes);
-    append_lenbytes(out, l->item);
+    tc_buf_append_lenbytes(out, l->item);
     if (l->time_ns != 0)
         tc_buf_append_u64(out, l->time_ns);
 }
@@ -68,11 +64,11 @@ void txn_outcome_encode(const struct txn_outcome *o, struct tc_buf *out) {
     tc_buf_append_u8(out, (uint8_t)o->part_count);
     for (size_t i = 0; i < o->part_count; i++) {
         tc_buf_append_u64(out, o->parts[i].table_id);
-        append_lenbytes(out, o->parts[i].key);
+        tc_buf_append_lenbytes(out, o->parts[i].key);
         tc_buf_append_u64(out, o->parts[i].lock);
     }
     if (o->item_units.len > 0)
-        append_lenbytes(out, o->item_units);
+        tc_buf_append_lenbytes(out, o->item_units);
 }
 
 tc_err txn_outcome_decode(struct tc_slice value, struct txn_outcome *ret_outcome) {

@@ -1,5 +1,6 @@
 #include "daemon/key_providers/url.h"
 
+#include "base/bytes.h"
 #include "crypto/root.h"
 
 #include <stdio.h>
@@ -15,13 +16,6 @@ static bool fail(struct tc_buf *ret_why, const char *text) {
     return false;
 }
 
-static bool skip_prefix(struct tc_slice *text, const char *prefix) {
-    if (!tc_slice_has_prefix(*text, tc_slice_str(prefix)))
-        return false;
-    *text = tc_slice_from(*text, strlen(prefix));
-    return true;
-}
-
 static bool consists_of(const char *text, const char *characters) {
     return text[strspn(text, characters)] == 0;
 }
@@ -32,17 +26,17 @@ static void set_part(char part[ROOTKEY_PART_BYTES], struct tc_slice value) {
 
 /* Return the field for the parameter that *text begins with, and advance *text to its value. */
 static char *find_parameter(struct rootkey_url *u, struct tc_slice *text) {
-    if (skip_prefix(text, "endpoint="))
+    if (tc_slice_skip(text, "endpoint="))
         return u->endpoint;
-    if (skip_prefix(text, "ca="))
+    if (tc_slice_skip(text, "ca="))
         return u->ca;
-    if (u->kind == ROOTKEY_KMS && skip_prefix(text, "credentials="))
+    if (u->kind == ROOTKEY_KMS && tc_slice_skip(text, "credentials="))
         return u->credentials;
-    if (u->kind == ROOTKEY_KMS && skip_prefix(text, "profile="))
+    if (u->kind == ROOTKEY_KMS && tc_slice_skip(text, "profile="))
         return u->profile;
-    if (u->kind == ROOTKEY_VAULT && skip_prefix(text, "token-file="))
+    if (u->kind == ROOTKEY_VAULT && tc_slice_skip(text, "token-file="))
         return u->token_file;
-    if (u->kind == ROOTKEY_VAULT && skip_prefix(text, "namespace="))
+    if (u->kind == ROOTKEY_VAULT && tc_slice_skip(text, "namespace="))
         return u->vault_namespace;
     return NULL;
 }
@@ -64,7 +58,7 @@ static bool finish_endpoint(char *endpoint, struct tc_buf *ret_why) {
     if (len > 0 && endpoint[len - 1] == '/')
         endpoint[len - 1] = 0;
     struct tc_slice host = tc_slice_str(endpoint);
-    if ((skip_prefix(&host, "https://") || skip_prefix(&host, "http://")) && host.len > 0 &&
+    if ((tc_slice_skip(&host, "https://") || tc_slice_skip(&host, "http://")) && host.len > 0 &&
         consists_of((const char *)host.data, NAME_CHARACTERS ":[]"))
         return true;
     return fail(ret_why, "give the address of the key service as endpoint=https://HOST[:PORT]");
@@ -77,11 +71,11 @@ static bool parse_kms(struct tc_slice text, struct rootkey_url *u, struct tc_buf
                              "credentials=FILE[&profile=NAME], once each");
     struct tc_slice arn = tc_slice_str(u->key);
     bool valid = arn.len <= KEY_BYTES_MAX && consists_of(u->key, NAME_CHARACTERS ":/") &&
-                 skip_prefix(&arn, "arn:");
+                 tc_slice_skip(&arn, "arn:");
     struct tc_slice partition = tc_slice_cut(&arn, ':');
-    valid = valid && skip_prefix(&arn, "kms:");
+    valid = valid && tc_slice_skip(&arn, "kms:");
     struct tc_slice region = tc_slice_cut(&arn, ':'), account = tc_slice_cut(&arn, ':');
-    if (!valid || !region.len || !account.len || !skip_prefix(&arn, "key/") || !arn.len)
+    if (!valid || !region.len || !account.len || !tc_slice_skip(&arn, "key/") || !arn.len)
         return fail(ret_why, "aws-kms: needs the ARN of a key, not an alias or an id, as in "
                              "aws-kms:arn:aws:kms:REGION:ACCOUNT:key/ID");
     set_part(u->region, region);
@@ -122,7 +116,7 @@ bool rootkey_url_next(struct tc_slice *list, struct rootkey_url *ret_url, struct
         {"vault:", ROOTKEY_VAULT, parse_vault},
     };
     struct tc_slice text = tc_slice_cut(list, ',');
-    while (skip_prefix(list, " "))
+    while (tc_slice_skip(list, " "))
         continue;
     *ret_url = (struct rootkey_url){.kind = ROOTKEY_DEVELOPMENT};
     if (text.len >= ROOTKEY_PART_BYTES)
@@ -131,7 +125,7 @@ bool rootkey_url_next(struct tc_slice *list, struct rootkey_url *ret_url, struct
         if (text.data[i] < ' ')
             return fail(ret_why, "the URL contains a control character");
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++)
-        if (skip_prefix(&text, forms[i].prefix)) {
+        if (tc_slice_skip(&text, forms[i].prefix)) {
             ret_url->kind = forms[i].kind;
             return forms[i].parse(text, ret_url, ret_why);
         }

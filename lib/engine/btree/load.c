@@ -1,6 +1,7 @@
 /* Bulk loads. The file is written once, from front to back: a page is appended when it is full,
  * and its parent then learns its number and checksum. Only the last page of each level is in
  * memory. */
+#include "base/bytes.h"
 #include "engine/btree/btree_private.h"
 #include "engine/btree/immutable.h"
 
@@ -98,11 +99,6 @@ static tc_err append_tree_page(struct btree_load *l, struct btree_page *p,
 
 /* ---- the edge */
 
-static void set_buf(struct tc_buf *b, struct tc_slice s) {
-    tc_buf_clear(b);
-    tc_buf_append_slice(b, s);
-}
-
 static bool has_room(const struct btree_page *p, size_t cell_bytes) {
     return btree_page_used(p) + cell_bytes + BTREE_SLOT_BYTES <= btree_page_room(p);
 }
@@ -121,7 +117,7 @@ static void edge_append(struct edge *e, uint32_t level, const struct btree_cell 
         TC_ASSERT(e->pages[level] != NULL);
         init_page(e, level);
     } else if (e->pages[level]->count == 0) {
-        set_buf(&e->lower_bounds[level], lower_bound);
+        tc_buf_set(&e->lower_bounds[level], lower_bound);
     }
     bool added = btree_page_add(e->pages[level], e->pages[level]->count, c);
     TC_ASSERT(added);
@@ -185,7 +181,7 @@ static tc_err add_filter_item(struct btree_load *l) {
 
 static tc_err add_to_filter(struct btree_load *l, struct tc_slice key) {
     if (l->hash_count == 0)
-        set_buf(&l->filter_key, key);
+        tc_buf_set(&l->filter_key, key);
     l->hashes[l->hash_count++] = btree__filter_hash(key);
     return l->hash_count == BTREE_FILTER_KEYS ? add_filter_item(l) : TC_OK;
 }
@@ -272,7 +268,7 @@ tc_err btree_load_add(struct btree_load *l, struct tc_slice key, struct tc_slice
         c = btree_cell_leaf(header.run_bytes | BTREE_VALUE_IN_RUN, key, tc_slice(&ref, sizeof ref));
     }
     TC_TRY(edge_add(l, &l->items, &c, separator_of(tc_buf_slice(&l->last_key), key)));
-    set_buf(&l->last_key, key);
+    tc_buf_set(&l->last_key, key);
     if (l->immutable)
         return add_to_filter(l, key);
     btree_sums_add(&l->totals.sums, &hash);

@@ -1,6 +1,7 @@
 #include "engine/lsm/gaps.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 
 #include <stdlib.h>
 
@@ -12,19 +13,14 @@ static int compare(const struct tc_buf *a, const struct tc_buf *b) {
     return tc_slice_cmp(tc_buf_slice(a), tc_buf_slice(b));
 }
 
-static void set_key(struct tc_buf *to, struct tc_slice key) {
-    tc_buf_clear(to);
-    tc_buf_append_slice(to, key);
-}
-
 static void set_key_after(struct tc_buf *to, struct tc_slice key) {
-    set_key(to, key);
+    tc_buf_set(to, key);
     tc_buf_append_u8(to, 0);
 }
 
 void lsm_gap_cover_key(struct lsm_gap *g, struct tc_slice key) {
     if (g->start.len == 0 || tc_slice_cmp(key, tc_buf_slice(&g->start)) < 0)
-        set_key(&g->start, key);
+        tc_buf_set(&g->start, key);
     if (tc_slice_cmp(key, tc_buf_slice(&g->end)) >= 0)
         set_key_after(&g->end, key);
 }
@@ -32,7 +28,7 @@ void lsm_gap_cover_key(struct lsm_gap *g, struct tc_slice key) {
 void lsm_gap_cover(struct lsm_gap *g, const struct lsm_gap *other) {
     lsm_gap_cover_key(g, tc_buf_slice(&other->start));
     if (compare(&other->end, &g->end) > 0)
-        set_key(&g->end, tc_buf_slice(&other->end));
+        tc_buf_set(&g->end, tc_buf_slice(&other->end));
 }
 
 void lsm_gap_deinit(struct lsm_gap *g) {
@@ -85,7 +81,7 @@ void lsm_gaps_exclude(struct lsm_gaps *gaps, struct tc_slice key) {
         return;
     struct lsm_gap whole = take_gap(gaps, (uint32_t)(found - gaps->at));
     struct lsm_gap below = {.start = whole.start}, above = {.end = whole.end};
-    set_key(&below.end, key);
+    tc_buf_set(&below.end, key);
     set_key_after(&above.start, key);
     lsm_gaps_add(gaps, &below);
     lsm_gaps_add(gaps, &above);

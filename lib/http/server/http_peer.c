@@ -1,5 +1,6 @@
 #include "http/server/http_peer.h"
 
+#include "base/bytes.h"
 #include "http/server/http_private.h"
 
 #include <arpa/inet.h>
@@ -19,14 +20,10 @@ struct in6_addr http__address_of(const union http__socket_address *socket) {
     return socket->any.sa_family == AF_INET ? mapped(socket->v4.sin_addr) : socket->v6.sin6_addr;
 }
 
-static bool has_byte(struct tc_slice text, char c) {
-    return text.len > 0 && memchr(text.data, c, text.len) != NULL;
-}
-
 static bool parse_address(struct tc_slice text, struct in6_addr *ret_address) {
     char string[INET6_ADDRSTRLEN] = {0};
     struct in_addr v4;
-    if (text.len == 0 || text.len >= sizeof string || has_byte(text, '\0'))
+    if (text.len == 0 || text.len >= sizeof string || tc_slice_has_byte(text, '\0'))
         return false;
     memcpy(string, text.data, text.len);
     if (inet_pton(AF_INET, string, &v4) != 1)
@@ -43,9 +40,9 @@ static bool parse_network(struct tc_slice text, struct http_network *ret_network
             return false;
         bits = bits * 10 + (unsigned)(digits.data[i] - '0');
     }
-    bits += has_byte(address, ':') ? 0 : 8 * MAPPED_PREFIX_BYTES;
+    bits += tc_slice_has_byte(address, ':') ? 0 : 8 * MAPPED_PREFIX_BYTES;
     ret_network->bits = digits.len > 0 ? bits : ADDRESS_BITS;
-    return has_byte(text, '/') == (digits.len > 0) && bits <= ADDRESS_BITS &&
+    return tc_slice_has_byte(text, '/') == (digits.len > 0) && bits <= ADDRESS_BITS &&
            parse_address(address, &ret_network->address);
 }
 

@@ -1,17 +1,12 @@
 /* Authorizes IAM actions, with IAM's own context keys. */
 #include "iam/actions/op.h"
 
+#include "base/bytes.h"
+
 struct check {
     const struct iam__op *op;
     unsigned flags; /* of the checked action, which may differ from the requested one */
 };
-
-static bool skip_prefix(struct tc_slice *key, const char *prefix) {
-    if (!tc_slice_has_prefix(*key, tc_slice_str(prefix)))
-        return false;
-    *key = tc_slice_from(*key, strlen(prefix));
-    return true;
-}
 
 /* The boundary that the request sets, or else the one that the subject has. */
 static const char *boundary_arn(const struct iam__op *op) {
@@ -26,9 +21,9 @@ static const char *single_value(const struct iam__op *op, unsigned flags, struct
         return flags & IAM__BOUNDARY ? boundary_arn(op) : NULL;
     if (tc_slice_eq(key, TC_SLICE_LIT("iam:policyarn")))
         return op->kind != IAM_POLICY ? iam__get(op, "PolicyArn") : NULL;
-    if (skip_prefix(&key, "aws:resourcetag/") || skip_prefix(&key, "iam:resourcetag/"))
+    if (tc_slice_skip(&key, "aws:resourcetag/") || tc_slice_skip(&key, "iam:resourcetag/"))
         return op->subject ? iam_entity_tag(op->subject, key) : NULL;
-    if (skip_prefix(&key, "aws:requesttag/")) {
+    if (tc_slice_skip(&key, "aws:requesttag/")) {
         struct policy_values keys = iam__get_values(op, "Tags", "Key");
         for (size_t i = 0; i < keys.count; i++)
             if (tc_ascii_eq(keys.items[i], key))

@@ -1,6 +1,7 @@
 #include "iam/sts/token.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/encode.h"
 #include "base/reader.h"
 #include "crypto/cipher.h"
@@ -15,29 +16,24 @@ struct iam_context_key sts_context_key(struct tc_arena *arena, struct tc_slice n
     return (struct iam_context_key){name, {item, 1}};
 }
 
-static void put(struct tc_buf *out, struct tc_slice field) {
-    tc_buf_append_varint(out, field.len);
-    tc_buf_append_slice(out, field);
-}
-
 static void encode_session(const struct sts_token *t, struct tc_buf *out) {
     const struct iam_session *s = &t->session;
     TC_ASSERT(s->policy_id_count <= STS_POLICY_ARNS_MAX && s->key_count <= STS_CONTEXT_KEYS_MAX);
     tc_buf_append_u64(out, t->expires_ms);
-    put(out, t->key_id);
-    put(out, t->secret);
-    put(out, t->parent_key_id);
-    put(out, s->entity_id);
-    put(out, s->name);
-    put(out, s->policy);
+    tc_buf_append_lenbytes(out, t->key_id);
+    tc_buf_append_lenbytes(out, t->secret);
+    tc_buf_append_lenbytes(out, t->parent_key_id);
+    tc_buf_append_lenbytes(out, s->entity_id);
+    tc_buf_append_lenbytes(out, s->name);
+    tc_buf_append_lenbytes(out, s->policy);
     tc_buf_append_u8(out, (uint8_t)s->policy_id_count);
     for (size_t i = 0; i < s->policy_id_count; i++)
-        put(out, tc_slice_str(s->policy_ids[i]));
+        tc_buf_append_lenbytes(out, tc_slice_str(s->policy_ids[i]));
     tc_buf_append_u8(out, (uint8_t)s->key_count);
     for (size_t i = 0; i < s->key_count; i++) {
         TC_ASSERT(s->keys[i].values.count == 1);
-        put(out, s->keys[i].name);
-        put(out, s->keys[i].values.items[0]);
+        tc_buf_append_lenbytes(out, s->keys[i].name);
+        tc_buf_append_lenbytes(out, s->keys[i].values.items[0]);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "stream/trigger/filter.h"
 
+#include "base/ascii.h"
 #include "core/json/json_view.h"
 #include "core/number/number.h"
 
@@ -40,17 +41,6 @@ static struct leaf leaf_of(struct walk *w, struct tc_slice name, struct tc_slice
 }
 
 /* ---- operators */
-
-static uint8_t lower(uint8_t c) {
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
-}
-
-static bool equal_ignoring_case(struct tc_slice a, struct tc_slice b) {
-    bool equal = a.len == b.len;
-    for (size_t i = 0; equal && i < a.len; i++)
-        equal = lower(a.data[i]) == lower(b.data[i]);
-    return equal;
-}
 
 /* Read the operator and operand of {"operator": operand}. */
 static struct json_cursor open_operator(struct walk *w, struct tc_slice object) {
@@ -93,7 +83,7 @@ static bool match_text(struct walk *w, struct tc_slice op, struct tc_slice opera
         part.len = wanted.len;
     if (is(op, "suffix"))
         part = tc_slice_from(part, part.len - wanted.len);
-    return ignores_case ? equal_ignoring_case(part, wanted) : tc_slice_eq(part, wanted);
+    return ignores_case ? tc_ascii_eq(part, wanted) : tc_slice_eq(part, wanted);
 }
 
 static bool match_numeric(struct walk *w, struct tc_slice operand, const struct leaf *v) {

@@ -1,11 +1,11 @@
 /* The recursion in this file is bounded by the JSON reader's depth limit. */
 #include "transfer/format/json_dialect.h"
 
+#include "base/ascii.h"
 #include "base/name_text.h"
 #include "transfer/format/json_members.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 enum {
     NAME_SHOWN_MAX = 100,
@@ -55,20 +55,16 @@ static tc_err rewrite_list(struct json_reader *r, struct tc_buf *out, rewrite_va
 
 /* ---- typed values */
 
-static bool equals_ignoring_case(struct tc_slice name, const char *text) {
-    return name.len == strlen(text) && strncasecmp((const char *)name.data, text, name.len) == 0;
-}
-
 /* The EMR connector names types after the fields of the Java SDK's AttributeValue: s, sS, bOOL and
  * nULLValue. Some of its versions use lower case throughout. */
 static bool find_type(struct tc_slice name, enum item_type *ret) {
     for (int type = ITEM_S; type <= ITEM_BS; type++) {
         *ret = (enum item_type)type;
-        if (equals_ignoring_case(name, item_type_name(*ret)))
+        if (tc_ascii_eq(name, tc_slice_str(item_type_name(*ret))))
             return true;
     }
     *ret = ITEM_NULL;
-    return equals_ignoring_case(name, "nULLValue");
+    return tc_ascii_eq(name, tc_slice_str("nULLValue"));
 }
 
 /* The API ignores unknown members of a value. Here they are errors, because they may be data. */

@@ -2,11 +2,12 @@
 #include "base/ascii.h"
 #include "base/blob.h"
 #include "base/buf.h"
+#include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/err.h"
 #include "base/hash.h"
 #include "base/list.h"
-#include "base/map.h"
+#include "base/map_free.h"
 #include "base/name_text.h"
 #include "base/prng.h"
 #include "base/reader.h"
@@ -192,6 +193,33 @@ static void sort_and_search_accept_a_null_array(void **state) {
     assert_null(tc_search(&key, values, 2, 1, by_value));
 }
 
+static void byte_strings_are_scanned_and_copied(void **state) {
+    (void)state;
+    struct tc_slice s = tc_slice_str("id=09");
+    assert_true(tc_slice_has_byte(s, '='));
+    assert_false(tc_slice_has_byte(s, 0));
+    assert_false(tc_slice_has_only(s, '0', '9'));
+    assert_false(tc_slice_skip(&s, "id=091"));
+    assert_true(tc_slice_skip(&s, "id="));
+    assert_true(tc_slice_has_only(s, '0', '9'));
+    struct tc_buf b = {0};
+    tc_buf_append_lenbytes(&b, s);
+    struct tc_reader r = tc_reader(tc_buf_slice(&b));
+    assert_true(tc_slice_eq(tc_reader_lenbytes(&r), s));
+    tc_buf_set(&b, s);
+    assert_true(tc_slice_eq(tc_buf_slice(&b), s));
+    tc_buf_deinit(&b);
+}
+
+static void map_is_reusable_after_freeing_its_values(void **state) {
+    (void)state;
+    struct tc_map m = {0};
+    for (int i = 0; i < 2; i++) {
+        assert_null(tc_map_put(&m, tc_slice_str("key"), calloc(1, 1)));
+        tc_map_free_all(&m);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(buffer_shrinks_when_mostly_empty),
@@ -207,6 +235,8 @@ int main(void) {
         cmocka_unit_test(names_in_messages_keep_nul),
         cmocka_unit_test(sort_and_search_accept_a_null_array),
         cmocka_unit_test(prng_stays_in_bounds),
+        cmocka_unit_test(byte_strings_are_scanned_and_copied),
+        cmocka_unit_test(map_is_reusable_after_freeing_its_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 #include "engine/store/replica/view.h"
 
 #include "base/assert.h"
+#include "base/map_free.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/index/index_aux.h"
@@ -21,8 +22,6 @@ void store__view_open(struct store_view *v, struct replica *r, const struct stor
 
 void store__view_close(struct store_view *v) {
     struct replica *r = v->r;
-    struct tc_slice key;
-    void *image;
     if (r == NULL)
         return;
     struct store_view **at = &r->data.views;
@@ -34,9 +33,7 @@ void store__view_close(struct store_view *v) {
     r->store->reading.view_bytes -= v->bytes;
     while (v->row_at < v->row_count)
         store__view_advance(v);
-    for (size_t i = 0; tc_map_next(&v->items, &i, &key, &image);)
-        free(image);
-    tc_map_deinit(&v->items);
+    tc_map_free_all(&v->items);
     free((void *)v->rows);
     *v = (struct store_view){0};
 }

@@ -27,6 +27,7 @@
 #include "engine/store/txn/txn.h"
 #include "engine/system/system.h"
 #include "env/fs.h"
+#include "proto/bytes.h"
 
 #include <stdlib.h>
 
@@ -159,10 +160,6 @@ static void fill_items(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     }
 }
 
-static ProtobufCBinaryData to_binary_data(struct tc_slice s) {
-    return (ProtobufCBinaryData){.len = s.len, .data = (uint8_t *)(uintptr_t)s.data};
-}
-
 /* A merge stops both groups while it copies their rows, and the planner knows only the size of the
  * items. Version rows can far exceed it while a region is away. */
 static bool has_many_versions(const struct replica *r) {
@@ -178,12 +175,12 @@ static void fill_load(const struct replica *r, Tercet__Pb__ReplicaInfo *info) {
     info->steady_permille = store__load_steady(r);
     if (point.kind != HEAT_FEW && store__load_is_hot(r)) {
         info->split_kind = 1 + (uint32_t)point.kind;
-        info->split_key = to_binary_data(point.key);
+        info->split_key = proto_bytes(point.key);
     } else if (point.kind == HEAT_SPLITS) {
-        info->room_key = to_binary_data(point.key);
+        info->room_key = proto_bytes(point.key);
     }
     if (top.kind != HEAT_FEW) {
-        info->top_key = to_binary_data(top.key);
+        info->top_key = proto_bytes(top.key);
         info->top_permille = top.permille;
     }
     uint64_t now_ns = store__now_ns(r->store);

@@ -1,6 +1,7 @@
 #include "engine/store/runtime/link.h"
 
 #include "base/assert.h"
+#include "base/map_free.h"
 #include "engine/store/runtime/pack.h"
 #include "engine/store/runtime/runtime.h"
 
@@ -40,12 +41,7 @@ struct store_link *store__link_find(const struct store *s, const uint8_t *uuid) 
 }
 
 void store__links_free(struct store *s) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *link;
-    while (tc_map_next(&s->runtime.links, &at, &key, &link))
-        free(link);
-    tc_map_deinit(&s->runtime.links);
+    tc_map_free_all(&s->runtime.links);
 }
 
 /* ---- batching */

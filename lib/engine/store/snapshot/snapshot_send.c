@@ -1,5 +1,6 @@
 /* Sends snapshots. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
 #include "base/mutant.h"
@@ -228,11 +229,6 @@ void store__snapshot_post(struct replica *r, uint32_t to, Tercet__Pb__SnapshotCh
     store__send(r->store, STORE_SEND_CHUNK, m->addr, 0, &chunk->base);
 }
 
-static void append_lenbytes(struct tc_buf *out, struct tc_slice s) {
-    tc_buf_append_varint(out, s.len);
-    tc_buf_append_slice(out, s);
-}
-
 static void fill_run(struct store_job *j) {
     struct fill_job *f = TC_CONTAINER(j, struct fill_job, job);
     const uint64_t until = lsm_snapshot_page_reads(f->send->snap) + CHUNK_PAGES_MAX;
@@ -242,8 +238,8 @@ static void fill_run(struct store_job *j) {
         f->err = lsm_snapshot_try_next(f->send->snap, CHUNK_PAGES_MAX, &key, &value);
         if (f->err != TC_OK)
             break;
-        append_lenbytes(&f->data, key);
-        append_lenbytes(&f->data, value);
+        tc_buf_append_lenbytes(&f->data, key);
+        tc_buf_append_lenbytes(&f->data, value);
         f->item_count++;
     }
     f->ended = f->err == TC_EEND;

@@ -1,6 +1,7 @@
 #include "engine/store/txn/close.h"
 
 #include "base/assert.h"
+#include "base/map_free.h"
 #include "base/mutant.h"
 #include "core/index/final.h"
 #include "engine/store/archive/archive.h"
@@ -177,13 +178,9 @@ void store__txn_close_fill(const struct replica *r, Tercet__Pb__ReplicaInfo *inf
 }
 
 void store__txn_close_free(struct store_txn *t) {
-    struct tc_slice key;
-    void *value;
     if (t->closing == NULL)
         return;
-    for (size_t at = 0; tc_map_next(&t->closing->participants, &at, &key, &value);)
-        free(value);
-    tc_map_deinit(&t->closing->participants);
+    tc_map_free_all(&t->closing->participants);
     tc_buf_deinit(&t->closing->cursor);
     tc_buf_deinit(&t->closing->unfinished);
     free(t->closing);

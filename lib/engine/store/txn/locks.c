@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/map_free.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "engine/store/group/group.h"
@@ -20,12 +21,7 @@ struct lock_note {
 };
 
 static void clear_locks(struct store_txn *t) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&t->locks, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&t->locks);
+    tc_map_free_all(&t->locks);
 }
 
 static struct lock_note *note_lock(struct replica *r, struct tc_slice key) {

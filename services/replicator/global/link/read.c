@@ -1,4 +1,5 @@
 /* What a cursor reads from its group: the exchange, the log, or the items of a fill. */
+#include "base/bytes.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "core/global/group.h"
@@ -14,11 +15,6 @@ enum {
     LAGGING_PAGES_MAX = 32,
 };
 
-static void set_key(struct tc_buf *key, struct tc_slice value) {
-    tc_buf_clear(key);
-    tc_buf_append_slice(key, value);
-}
-
 static struct tc_slice requested_key(const struct link_cursor *c) {
     return tc_buf_slice(c->step == LINK_TAIL ? &c->start : &c->key);
 }
@@ -26,7 +22,7 @@ static struct tc_slice requested_key(const struct link_cursor *c) {
 /* Continue the scan at `key`, or finish it if the cursor ends there. */
 static void move_to(struct link_cursor *c, struct tc_slice key) {
     if (link_end_is_before(key, tc_buf_slice(&c->end)))
-        set_key(&c->key, key);
+        tc_buf_set(&c->key, key);
     else
         c->step = c->step == LINK_FILL ? LINK_FILLED : LINK_TAIL;
 }
@@ -220,7 +216,7 @@ static void scan_page(struct link_cursor *c, uint32_t max_bytes) {
     struct tc_slice end;
     const struct link_level level =
         link_progress_at(&c->link->progress, tc_buf_slice(&c->key), &end);
-    set_key(&c->page_end, link_first_end(end, tc_buf_slice(&c->end)));
+    tc_buf_set(&c->page_end, link_first_end(end, tc_buf_slice(&c->end)));
     c->resumes = level.time_ns != 0 && !c->suspect;
     Tercet__Pb__GroupScan scan = TERCET__PB__GROUP_SCAN__INIT;
     scan.items = c->step == LINK_FILL;

@@ -1,4 +1,5 @@
 /* Validation of the bulk operations' requests. */
+#include "base/bytes.h"
 #include "router/api/bulk/api_types_bulk.h"
 #include "router/api/decode/api_check_private.h"
 #include "router/api/tables/api_check_units.h"
@@ -23,10 +24,6 @@ bool api_check_bulk_only(struct api_decoder *d, const void *input) {
                           "arn:aws:dynamodb:REGION:ACCOUNT" API_BULK_RESOURCE "ID");
 }
 
-static bool has_byte(struct tc_slice text, char c) {
-    return text.len > 0 && memchr(text.data, c, text.len) != NULL;
-}
-
 static bool check_location(struct api_decoder *d, const struct api_bulk_location *at) {
     if (at->bucket.len == 0)
         return api_invalid(d, INVALID_VALUES "S3Bucket is required");
@@ -49,8 +46,8 @@ static bool check_output(struct api_decoder *d, const struct api_bulk_output *o)
 bool api_check_start_bulk(struct api_decoder *d, const void *input) {
     const struct api_start_bulk *in = input;
     const struct tc_slice token = in->token;
-    if (token.data && (token.len == 0 || token.len > TOKEN_BYTES_MAX || has_byte(token, '$') ||
-                       has_byte(token, 0)))
+    if (token.data && (token.len == 0 || token.len > TOKEN_BYTES_MAX ||
+                       tc_slice_has_byte(token, '$') || tc_slice_has_byte(token, 0)))
         return api_invalid(
             d, INVALID_VALUES "ClientToken must have 1 to %d bytes other than $ and NUL",
             TOKEN_BYTES_MAX);

@@ -1,17 +1,11 @@
 /* Validation rules of DynamoDB Streams and of Kinesis destinations. The executor parses stream ARNs
  * and iterators. */
+#include "base/bytes.h"
 #include "router/api/decode/api_decode.h"
 #include "router/api/streams/api_types_streams.h"
 
-static bool is_within(struct tc_slice text, uint8_t lowest, uint8_t highest) {
-    for (size_t i = 0; i < text.len; i++)
-        if (text.data[i] < lowest || text.data[i] > highest)
-            return false;
-    return true;
-}
-
 static bool check_shard_id(struct api_decoder *d, struct tc_slice id) {
-    return is_within(id, ' ', '~') || api_invalid(d, "Invalid ShardId");
+    return tc_slice_has_only(id, ' ', '~') || api_invalid(d, "Invalid ShardId");
 }
 
 bool api_check_describe_stream(struct api_decoder *d, const void *input) {
@@ -32,7 +26,7 @@ bool api_check_get_iterator(struct api_decoder *d, const void *input) {
     if ((in->type == API_ITERATOR_AT_TIMESTAMP) != (in->timestamp.data != NULL))
         return api_invalid(d, "A Timestamp must be specified with AT_TIMESTAMP, and with no other "
                               "ShardIteratorType");
-    if (in->sequence.data && !is_within(in->sequence, '0', '9'))
+    if (in->sequence.data && !tc_slice_has_only(in->sequence, '0', '9'))
         return api_invalid(d, "Invalid SequenceNumber: it must be a decimal number");
     return check_shard_id(d, in->shard_id);
 }

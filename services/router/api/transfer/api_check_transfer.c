@@ -1,6 +1,7 @@
 /* Validation of export and import requests. */
 #include "router/api/transfer/api_check_transfer.h"
 
+#include "base/bytes.h"
 #include "router/api/decode/api_check_private.h"
 #include "router/api/tables/api_check_units.h"
 #include "router/api/transfer/api_types_transfer.h"
@@ -14,18 +15,11 @@ enum {
     OWNER_DIGITS = 12,
 };
 
-static bool has_only(struct tc_slice text, uint8_t min, uint8_t max) {
-    for (size_t i = 0; i < text.len; i++)
-        if (text.data[i] < min || text.data[i] > max)
-            return false;
-    return true;
-}
-
 bool api__check_bucket(struct api_decoder *d, struct tc_slice bucket, struct tc_slice owner,
                        struct tc_slice prefix) {
-    if (owner.data && (owner.len != OWNER_DIGITS || !has_only(owner, '0', '9')))
+    if (owner.data && (owner.len != OWNER_DIGITS || !tc_slice_has_only(owner, '0', '9')))
         return api_invalid(d, MISMATCH, TC_SLICE_ARGS(owner), "s3BucketOwner", "[0-9]{12}");
-    if (!has_only(bucket, 1, UINT8_MAX) || !has_only(prefix, 1, UINT8_MAX))
+    if (!tc_slice_has_only(bucket, 1, UINT8_MAX) || !tc_slice_has_only(prefix, 1, UINT8_MAX))
         return api_invalid(d, INVALID_REQUEST "An S3 bucket name or prefix must not contain NUL");
     return true;
 }
@@ -34,7 +28,7 @@ bool api__check_kms_key(struct api_decoder *d, bool is_kms, struct tc_slice key)
     if (key.data && !is_kms)
         return api_invalid(d,
                            INVALID_REQUEST "KMS Key Id is not supported for this encryption type");
-    return has_only(key, '!', '~') ||
+    return tc_slice_has_only(key, '!', '~') ||
            api_invalid(d, INVALID_REQUEST MISMATCH, TC_SLICE_ARGS(key), "s3SseKmsKeyId", "[!-~]+");
 }
 

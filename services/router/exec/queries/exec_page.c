@@ -1,6 +1,7 @@
 /* Reads one page of a Query or Scan, in key order, from as many partitions as necessary. */
 #include "router/exec/queries/exec_page.h"
 
+#include "base/bytes.h"
 #include "base/reader.h"
 #include "daemon/worker.h"
 #include "router/exec/exec_checksum.h"
@@ -29,11 +30,6 @@ struct exec_page *exec__page_new(struct exec_op *op) {
     op->state = p;
     op->free_state = free_page;
     return p;
-}
-
-static void assign_buf(struct tc_buf *b, struct tc_slice s) {
-    tc_buf_clear(b);
-    tc_buf_append_slice(b, s);
 }
 
 static const struct api_read_page *page_request(const struct exec_op *op) {
@@ -116,13 +112,13 @@ static bool is_range_exhausted(struct exec_page *p, const Tercet__Pb__Partition 
     if (p->reverse) {
         if (start.len == 0 || tc_slice_cmp(start, tc_buf_slice(&p->start)) <= 0)
             return true;
-        assign_buf(&p->at, start);
+        tc_buf_set(&p->at, start);
         tc_buf_clear(&p->after);
         return false;
     }
     if (end.len == 0 || (p->end.len && tc_slice_cmp(end, tc_buf_slice(&p->end)) >= 0))
         return true;
-    assign_buf(&p->at, end);
+    tc_buf_set(&p->at, end);
     tc_buf_clear(&p->after);
     return false;
 }
@@ -156,8 +152,8 @@ static bool end_page_early(struct exec_op *op) {
 static bool end_page_at_position(struct exec_op *op, const Tercet__Pb__RangeReply *reply) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     struct exec_page *p = op->state;
-    assign_buf(&p->at, proto_slice(reply->position));
-    assign_buf(&p->after, proto_slice(reply->position));
+    tc_buf_set(&p->at, proto_slice(reply->position));
+    tc_buf_set(&p->after, proto_slice(reply->position));
     if (p->scanned > 0)
         return p->last.len > 0;
     return exec__key_from_passed(d, p, proto_slice(reply->position)) ||
@@ -285,10 +281,10 @@ static void start_page(struct exec_op *op) {
     p->limited = in->limit.set;
     p->limit_left = in->limit.set ? (uint64_t)in->limit.value : 0;
     if (p->after.len)
-        assign_buf(&p->at, tc_buf_slice(&p->after));
+        tc_buf_set(&p->at, tc_buf_slice(&p->after));
     else
-        assign_buf(&p->at, tc_buf_slice(p->reverse ? &p->end : &p->start));
-    assign_buf(&p->began, tc_buf_slice(&p->at));
+        tc_buf_set(&p->at, tc_buf_slice(p->reverse ? &p->end : &p->start));
+    tc_buf_set(&p->began, tc_buf_slice(&p->at));
     send_page(op);
 }
 
