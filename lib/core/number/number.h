@@ -57,8 +57,6 @@ void number_from_u64(uint64_t v, struct number *ret_number);
 TC_MUST_USE tc_err number_to_u64(struct tc_slice number, uint64_t *ret_value);
 /* Like number_to_u64, but round a fraction up. */
 TC_MUST_USE tc_err number_ceil_u64(struct tc_slice number, uint64_t *ret_value);
-/* Fails with TC_ELIMIT if the number is fractional or outside the range of int64_t. */
-TC_MUST_USE tc_err number_to_i64(struct tc_slice number, int64_t *ret_value);
 /* Append a checked number as decimal text without an exponent, such as "-0.001" or "100000". */
 void number_append_text(struct tc_buf *out, struct tc_slice number);
 /* Return TC_ECORRUPT unless the untrusted bytes are exactly one canonical number. */

@@ -175,14 +175,3 @@ tc_err number_ceil_u64(struct tc_slice number, uint64_t *ret_value) {
     TC_TRY(to_magnitude(&d, ret_value));
     return __builtin_add_overflow(*ret_value, fraction, ret_value) ? TC_ELIMIT : TC_OK;
 }
-
-tc_err number_to_i64(struct tc_slice number, int64_t *ret_value) {
-    struct number_digits d;
-    number__unpack(number, &d);
-    uint64_t v;
-    TC_TRY(to_magnitude(&d, &v));
-    if (v > (uint64_t)INT64_MAX + d.negative)
-        return TC_ELIMIT;
-    *ret_value = (int64_t)(d.negative ? 0 - v : v);
-    return TC_OK;
-}
