@@ -16,9 +16,9 @@ static inline bool tc_slice_has_only(struct tc_slice s, uint8_t min, uint8_t max
     return true;
 }
 
-/* If `s` begins with `prefix`, remove the prefix and return true. */
+/* If `s` begins with `prefix`, which is not empty, remove the prefix and return true. */
 static inline bool tc_slice_skip(struct tc_slice *s, const char *prefix) {
-    if (!tc_slice_has_prefix(*s, tc_slice_str(prefix)))
+    if (s->data == NULL || !tc_slice_has_prefix(*s, tc_slice_str(prefix)))
         return false;
     *s = tc_slice_from(*s, strlen(prefix));
     return true;

@@ -97,18 +97,18 @@ static bool parse_value(enum value_type type, struct tc_slice text, union value 
 /* ---- compiling */
 
 static bool parse_operator(struct tc_slice name, struct policy_condition *k) {
-    if (policy__take(&name, "ForAllValues:"))
+    if (tc_slice_skip(&name, "ForAllValues:"))
         k->set = SET_ALL;
-    else if (policy__take(&name, "ForAnyValue:"))
+    else if (tc_slice_skip(&name, "ForAnyValue:"))
         k->set = SET_ANY;
     for (size_t i = 0; i < sizeof comparisons / sizeof comparisons[0]; i++) {
         const struct comparison *row = &comparisons[i];
         struct tc_slice rest = name;
-        k->negated = row->negated_name && policy__take(&rest, row->negated_name);
-        if (!k->negated && !policy__take(&rest, row->name))
+        k->negated = row->negated_name && tc_slice_skip(&rest, row->negated_name);
+        if (!k->negated && !tc_slice_skip(&rest, row->name))
             continue;
         k->comparison = row;
-        k->if_exists = row->type != TYPE_NULL && policy__take(&rest, "IfExists");
+        k->if_exists = row->type != TYPE_NULL && tc_slice_skip(&rest, "IfExists");
         if (rest.len == 0)
             return true;
     }
@@ -135,7 +135,7 @@ static bool is_valid_operand(const struct policy_compiler *c, enum value_type ty
     struct tc_slice text = operand->text;
     if (operand->type == JSON_OBJECT || operand->type == JSON_ARRAY || operand->type == JSON_NULL)
         return false;
-    if (type == TYPE_BOOL && c->has_variables && policy__take(&text, "${"))
+    if (type == TYPE_BOOL && c->has_variables && tc_slice_skip(&text, "${"))
         return true;
     return is_valid_text(type, text);
 }

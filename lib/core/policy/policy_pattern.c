@@ -59,7 +59,7 @@ static bool take_variable(struct tc_slice *rest, struct policy_piece *piece) {
 static bool begins_with_literal(struct tc_slice text, unsigned flags) {
     if ((flags & POLICY__WILDCARDS) && (text.data[0] == '*' || text.data[0] == '?'))
         return false;
-    return !(flags & POLICY__VARIABLES) || !policy__take(&text, "${");
+    return !(flags & POLICY__VARIABLES) || !tc_slice_skip(&text, "${");
 }
 
 static bool take_piece(struct tc_slice *rest, unsigned flags, struct policy_piece *piece) {
@@ -70,12 +70,12 @@ static bool take_piece(struct tc_slice *rest, unsigned flags, struct policy_piec
     *piece = (struct policy_piece){.type = PIECE_LITERAL, .text = tc_slice(rest->data, len)};
     if (len > 0)
         *rest = tc_slice_from(*rest, len);
-    else if (policy__take(rest, "?"))
+    else if (tc_slice_skip(rest, "?"))
         piece->type = PIECE_ONE;
-    else if (policy__take(rest, "*"))
+    else if (tc_slice_skip(rest, "*"))
         piece->type = PIECE_ANY;
     else
-        return policy__take(rest, "${") && take_variable(rest, piece);
+        return tc_slice_skip(rest, "${") && take_variable(rest, piece);
     return true;
 }
 

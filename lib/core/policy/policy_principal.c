@@ -41,18 +41,18 @@ static bool classify_aws(struct policy_principal *p) {
         return true;
     }
     p->type = PRINCIPAL_IDENTITY;
-    const bool is_session = policy__take(&rest, "arn:aws:sts::");
-    if (!is_session && !policy__take(&rest, "arn:aws:iam::"))
-        return policy__take(&rest, "AIDA") || policy__take(&rest, "AROA");
+    const bool is_session = tc_slice_skip(&rest, "arn:aws:sts::");
+    if (!is_session && !tc_slice_skip(&rest, "arn:aws:iam::"))
+        return tc_slice_skip(&rest, "AIDA") || tc_slice_skip(&rest, "AROA");
     p->account = tc_slice_cut(&rest, ':');
     if (!is_account(p->account))
         return false;
     if (is_session)
-        return policy__take(&rest, "assumed-role/") && tc_slice_has_byte(rest, '/');
+        return tc_slice_skip(&rest, "assumed-role/") && tc_slice_has_byte(rest, '/');
     if (tc_slice_eq(rest, TC_SLICE_LIT("root")))
         p->type = PRINCIPAL_ACCOUNT;
-    return p->type == PRINCIPAL_ACCOUNT || policy__take(&rest, "user/") ||
-           policy__take(&rest, "role/");
+    return p->type == PRINCIPAL_ACCOUNT || tc_slice_skip(&rest, "user/") ||
+           tc_slice_skip(&rest, "role/");
 }
 
 static bool classify(struct tc_slice group, struct policy_principal *p) {

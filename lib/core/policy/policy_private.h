@@ -84,14 +84,7 @@ static inline bool policy__is_alphanumeric(uint8_t c) {
     return policy__is_digit(c) || (tc_ascii_lower(c) >= 'a' && tc_ascii_lower(c) <= 'z');
 }
 
-/* If *text begins with `prefix`, which is not empty, remove the prefix and return true. */
-static inline bool policy__take(struct tc_slice *text, const char *prefix) {
-    if (text->data == NULL || !tc_slice_has_prefix(*text, tc_slice_str(prefix)))
-        return false;
-    *text = tc_slice(text->data + strlen(prefix), text->len - strlen(prefix));
-    return true;
-}
-
+/* policy_text.c */
 /* Copy text into the policy's arena, as it is or in lower case. */
 TC_MUST_USE tc_err policy__copy(struct policy_compiler *c, struct tc_slice text,
                                 struct tc_slice *ret_copy);

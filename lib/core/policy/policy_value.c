@@ -26,15 +26,16 @@ static size_t take_digits(struct tc_slice *text, size_t digits_max, int64_t *ret
 
 static bool take_date(struct tc_slice *text, struct tc_date *date) {
     date->day = 1;
-    return take_digits(text, 4, &date->year) == 4 && policy__take(text, "-") &&
+    return take_digits(text, 4, &date->year) == 4 && tc_slice_skip(text, "-") &&
            take_digits(text, 2, &date->month) == 2 &&
-           (text->len == 0 || (policy__take(text, "-") && take_digits(text, 2, &date->day) == 2)) &&
+           (text->len == 0 ||
+            (tc_slice_skip(text, "-") && take_digits(text, 2, &date->day) == 2)) &&
            tc_date_valid(*date);
 }
 
 static bool take_hours_and_minutes(struct tc_slice *text, int64_t *ret_ms) {
     int64_t hours, minutes;
-    if (take_digits(text, 2, &hours) != 2 || !policy__take(text, ":") ||
+    if (take_digits(text, 2, &hours) != 2 || !tc_slice_skip(text, ":") ||
         take_digits(text, 2, &minutes) != 2)
         return false;
     *ret_ms = (hours * 60 + minutes) * 60000;
@@ -46,7 +47,7 @@ static bool take_seconds(struct tc_slice *text, int64_t *ret_ms) {
     if (take_digits(text, 2, &seconds) != 2 || seconds >= 60)
         return false;
     *ret_ms = seconds * 1000;
-    if (!policy__take(text, "."))
+    if (!tc_slice_skip(text, "."))
         return true;
     const size_t len = text->len;
     for (int64_t weight_ms = 100; take_digits(text, 1, &digit) == 1; weight_ms /= 10)
@@ -58,11 +59,11 @@ static bool take_seconds(struct tc_slice *text, int64_t *ret_ms) {
 static bool take_time_of_day(struct tc_slice *text, int64_t *ret_ms) {
     int64_t minutes_ms, seconds_ms = 0, zone_ms = 0;
     if (!take_hours_and_minutes(text, &minutes_ms) ||
-        (policy__take(text, ":") && !take_seconds(text, &seconds_ms)))
+        (tc_slice_skip(text, ":") && !take_seconds(text, &seconds_ms)))
         return false;
-    const bool is_west = policy__take(text, "-");
-    if (!is_west && !policy__take(text, "+"))
-        (void)policy__take(text, "Z");
+    const bool is_west = tc_slice_skip(text, "-");
+    if (!is_west && !tc_slice_skip(text, "+"))
+        (void)tc_slice_skip(text, "Z");
     else if (!take_hours_and_minutes(text, &zone_ms))
         return false;
     *ret_ms = minutes_ms + seconds_ms + (is_west ? zone_ms : -zone_ms);
@@ -78,7 +79,7 @@ bool policy_time_parse(struct tc_slice text, int64_t *ret_ms) {
     }
     struct tc_date date;
     if (!take_date(&text, &date) ||
-        (policy__take(&text, "T") && !take_time_of_day(&text, &time_ms)))
+        (tc_slice_skip(&text, "T") && !take_time_of_day(&text, &time_ms)))
         return false;
     *ret_ms = tc_date_days(date) * 24 * 3600 * 1000 + time_ms;
     return text.len == 0;
@@ -89,7 +90,7 @@ bool policy_time_parse(struct tc_slice text, int64_t *ret_ms) {
 /* Leading zeros are rejected, because some programs read them as octal. */
 static bool take_byte(struct tc_slice *text, uint8_t *ret_byte) {
     int64_t value = 0;
-    if (!policy__take(text, "0") && take_digits(text, 3, &value) == 0)
+    if (!tc_slice_skip(text, "0") && take_digits(text, 3, &value) == 0)
         return false;
     *ret_byte = (uint8_t)value;
     return value <= UINT8_MAX;
@@ -97,7 +98,7 @@ static bool take_byte(struct tc_slice *text, uint8_t *ret_byte) {
 
 static bool parse_ipv4(struct tc_slice text, uint8_t *bytes) {
     for (size_t i = 0; i < IPV4_BYTES; i++)
-        if ((i > 0 && !policy__take(&text, ".")) || !take_byte(&text, &bytes[i]))
+        if ((i > 0 && !tc_slice_skip(&text, ".")) || !take_byte(&text, &bytes[i]))
             return false;
     return text.len == 0;
 }
@@ -117,12 +118,12 @@ static bool parse_ipv6(struct tc_slice text, uint8_t *bytes) {
     size_t len = 0, gap_at = 0;
     bool has_gap = false;
     while (text.len > 0) {
-        if (!has_gap && policy__take(&text, "::")) {
+        if (!has_gap && tc_slice_skip(&text, "::")) {
             has_gap = true;
             gap_at = len;
             continue;
         }
-        if (len > gap_at && !policy__take(&text, ":"))
+        if (len > gap_at && !tc_slice_skip(&text, ":"))
             return false;
         if (len + IPV4_BYTES <= IPV6_BYTES && parse_ipv4(text, bytes + len)) {
             len += IPV4_BYTES;

@@ -2,18 +2,13 @@
  * number is read as the unambiguous numbers in its column are. */
 #include "transfer/format/csv_private.h"
 
+#include "base/bytes.h"
+
 enum {
     POINT = TRANSFER_DECIMAL_POINT,
     COMMA = TRANSFER_DECIMAL_COMMA,
     BOTH = POINT | COMMA,
 };
-
-static bool skip(struct tc_slice *s, const char *prefix) {
-    if (s->data == NULL || !tc_slice_has_prefix(*s, tc_slice_str(prefix)))
-        return false;
-    *s = tc_slice_from(*s, strlen(prefix));
-    return true;
-}
 
 static size_t copy_digits(struct tc_slice *s, struct tc_buf *out) {
     const size_t count = csv__count_digits(*s);
@@ -29,7 +24,7 @@ static bool copy_groups(struct tc_slice *s, unsigned decimal, struct tc_buf *out
         decimal == POINT ? "," : ".", " ", "'", "\u00a0", "\u202f", "\u2019"};
     const size_t len = s->len;
     for (size_t i = 0; i < sizeof separators / sizeof *separators && s->len == len; i++)
-        while (skip(s, separators[i]))
+        while (tc_slice_skip(s, separators[i]))
             if (copy_digits(s, out) != 3)
                 return false;
     return true;
@@ -39,23 +34,23 @@ static bool copy_groups(struct tc_slice *s, unsigned decimal, struct tc_buf *out
  * separator. */
 static bool normalize(struct tc_slice s, unsigned decimal, struct tc_buf *out) {
     tc_buf_clear(out);
-    if (skip(&s, "-") || skip(&s, "\u2212"))
+    if (tc_slice_skip(&s, "-") || tc_slice_skip(&s, "\u2212"))
         tc_buf_append_u8(out, '-');
     else
-        (void)skip(&s, "+");
+        (void)tc_slice_skip(&s, "+");
     const bool zero = s.data != NULL && s.len > 0 && s.data[0] == '0';
     size_t digits = copy_digits(&s, out);
     const size_t ungrouped_len = out->len;
     if (!zero && digits >= 1 && digits <= 3 && !copy_groups(&s, decimal, out))
         return false;
     const bool grouped = out->len > ungrouped_len;
-    if (skip(&s, decimal == POINT ? "." : ",")) {
+    if (tc_slice_skip(&s, decimal == POINT ? "." : ",")) {
         tc_buf_append_u8(out, '.');
         digits += copy_digits(&s, out);
     }
-    if (!grouped && (skip(&s, "e") || skip(&s, "E"))) {
+    if (!grouped && (tc_slice_skip(&s, "e") || tc_slice_skip(&s, "E"))) {
         tc_buf_append_u8(out, 'e');
-        if (!skip(&s, "+") && skip(&s, "-"))
+        if (!tc_slice_skip(&s, "+") && tc_slice_skip(&s, "-"))
             tc_buf_append_u8(out, '-');
         if (copy_digits(&s, out) == 0)
             return false;
