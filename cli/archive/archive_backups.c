@@ -1,7 +1,7 @@
 #include "archive_backups.h"
 
-#include "cluster/admin/clock.h"
 #include "cluster/emit/emit.h"
+#include "env/posix/millis.h"
 #include "proto/bytes.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/backup.h"
@@ -260,7 +260,7 @@ static tc_err await_plan(struct records *records, const char *id) {
             stderr,
             "Waiting for tercet-backup to read the backup. It continues if you press Ctrl-C.\n");
     while (err == TC_EPENDING) {
-        admin_sleep_ms(PLAN_POLL_MS);
+        posix_sleep_ms(PLAN_POLL_MS);
         err = check_plan(records, id);
     }
     return err;

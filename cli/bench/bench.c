@@ -5,8 +5,8 @@
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
 #include "cli/transfer/table_info.h"
-#include "cluster/admin/clock.h"
 #include "core/json/json.h"
+#include "env/posix/millis.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -120,7 +120,7 @@ static bool ensure_table(const struct bench_target *t, bool *ret_new) {
     if (*ret_new)
         err = bench_call(t, "CreateTable", tc_buf_slice(&body), &status, &response);
     while (err == TC_OK && status == 200 && !is_active(&response)) {
-        admin_sleep_ms(100);
+        posix_sleep_ms(100);
         err = bench_call(t, "DescribeTable", tc_buf_slice(&name), &status, &response);
     }
     bool exists = err == TC_OK && status == 200;
@@ -152,17 +152,17 @@ static int load_and_measure(struct options *o, struct bench_run *r) {
     r->second = print_second;
     r->user = &p;
     r->records = o->records;
-    uint64_t rate = r->rate, began_ms = admin_now_ms();
+    uint64_t rate = r->rate, began_ms = posix_mono_ms();
     r->rate = 0;
     if (fresh && bench_load(r) == TC_OK)
-        printf("\nloaded after %.1f s\n\n", (double)(admin_now_ms() - began_ms) / 1e3);
+        printf("\nloaded after %.1f s\n\n", (double)(posix_mono_ms() - began_ms) / 1e3);
     p.records = 0;
     p.sum = (struct bench_figures){0};
     r->keys = &keys;
     r->rate = rate;
-    began_ms = admin_now_ms();
+    began_ms = posix_mono_ms();
     tc_err err = bench_load(r);
-    print_summary(&p, o->workload, (double)(admin_now_ms() - began_ms) / 1e3);
+    print_summary(&p, o->workload, (double)(posix_mono_ms() - began_ms) / 1e3);
     bool drawn = write_plot(o, &r->target, &p);
     free(p.seconds);
     return err == TC_OK && drawn && p.sum.ok > 0 ? 0 : 1;

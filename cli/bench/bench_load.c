@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "core/json/json.h"
+#include "env/posix/posix.h"
 #include "http/sigv4/sigv4.h"
 
 #include <math.h>
@@ -38,12 +39,6 @@ struct load {
     struct bench_figures second;
     bool reported; /* the first failure has been printed */
 };
-
-static uint64_t now_ns(void) {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
 
 /* ---- results */
 
@@ -194,7 +189,7 @@ static void send_request(struct load *l, struct worker *c) {
                                      : append_put(&c->body, t, c->record);
     c->op = op;
     c->modifies = op == BENCH_MODIFY;
-    c->began_ns = now_ns();
+    c->began_ns = posix_mono_ns();
     prepare_request(c, l->signer, operation);
     http_driver_start(l->driver, &c->connection.http);
 }
@@ -204,7 +199,7 @@ static void record_result(struct load *l, struct worker *c, const struct http_re
     size_t len = result->err == TC_OK ? c->response.len : strlen(why);
     if (result->status == 200) {
         l->second.ok++;
-        l->second.latency[c->op][bucket_of(now_ns() - c->began_ns)]++;
+        l->second.latency[c->op][bucket_of(posix_mono_ns() - c->began_ns)]++;
         return;
     }
     if (result->status == 400 && memmem(why, len, "Throughput", 10))
@@ -266,9 +261,10 @@ static bool all_idle(const struct load *l) {
 
 static void run_load(struct load *l) {
     const struct bench_run *run = l->run;
-    uint64_t began = now_ns(), second = began, end = began + run->seconds * UINT64_C(1000000000);
+    uint64_t began = posix_mono_ns(), second = began,
+             end = began + run->seconds * UINT64_C(1000000000);
     l->due_ns = began;
-    for (uint64_t now = began; has_more_requests(l) || !all_idle(l); now = now_ns()) {
+    for (uint64_t now = began; has_more_requests(l) || !all_idle(l); now = posix_mono_ns()) {
         if (run->keys && now >= end)
             break;
         poll_requests(l, start_idle(l, now));

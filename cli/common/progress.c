@@ -1,6 +1,6 @@
 #include "progress.h"
 
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,14 +39,14 @@ struct progress_text progress_bytes(uint64_t n) {
 
 void progress_begin(struct progress *p, uint64_t count, uint64_t done) {
     p->terminal = isatty(STDERR_FILENO);
-    p->began_ms = p->last_ms = admin_now_ms();
+    p->began_ms = p->last_ms = posix_mono_ms();
     p->printed_ms = p->terminal ? 0 : p->began_ms;
     p->first_count = p->last_count = count;
     p->first_done = done;
 }
 
 double progress_seconds(const struct progress *p) {
-    return (double)(admin_now_ms() - p->began_ms) / 1e3;
+    return (double)(posix_mono_ms() - p->began_ms) / 1e3;
 }
 
 static void format_remaining(char *to, size_t cap, const struct progress *p, uint64_t done,
@@ -66,7 +66,7 @@ static void format_remaining(char *to, size_t cap, const struct progress *p, uin
 }
 
 void progress_update(struct progress *p, uint64_t count, uint64_t done) {
-    const uint64_t now = admin_now_ms();
+    const uint64_t now = posix_mono_ms();
     char bar[BAR_WIDTH + 16] = "", left[48];
     if (now - p->printed_ms < (p->terminal ? BAR_MS : LINE_MS))
         return;

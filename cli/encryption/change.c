@@ -4,9 +4,8 @@
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "cli/common/progress.h"
-#include "cluster/admin/clock.h"
 #include "core/cluster/format_levels.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "iam/admin/admin.h"
 #include "iam/registry/registry.h"
 #include "iam/sts/token.h"
@@ -108,7 +107,7 @@ static bool rotate_identities(struct survey *s, uint64_t sessions_end_ms) {
 
 static void pause_migration(void *user, uint32_t ms) {
     (void)user;
-    admin_sleep_ms(ms);
+    posix_sleep_ms(ms);
 }
 
 static void show_migration(void *user, const struct objstore_migration *m) {
@@ -142,19 +141,19 @@ struct waiter {
 
 static struct waiter begin_waiting(const struct encryption_change *c) {
     return (struct waiter){
-        .deadline_ms = c->deadline_ms, .began_ms = admin_now_ms(), .reported_ms = admin_now_ms()};
+        .deadline_ms = c->deadline_ms, .began_ms = posix_mono_ms(), .reported_ms = posix_mono_ms()};
 }
 
 /* Sleep until the next poll. Returns false if the time is up. */
 static bool keep_waiting(struct waiter *w, const char *reason) {
-    uint64_t now_ms = admin_now_ms();
+    uint64_t now_ms = posix_mono_ms();
     if (now_ms >= w->deadline_ms)
         return FAIL("timed out, so the change is incomplete: %s\n", reason);
     if (now_ms - w->reported_ms >= REPORT_INTERVAL_MS) {
         REPORT("waiting (%" PRIu64 " s): %s\n", (now_ms - w->began_ms) / 1000, reason);
         w->reported_ms = now_ms;
     }
-    admin_sleep_ms(min_u64(POLL_MS_MIN + (now_ms - w->began_ms) / 20, POLL_MS_MAX));
+    posix_sleep_ms(min_u64(POLL_MS_MIN + (now_ms - w->began_ms) / 20, POLL_MS_MAX));
     return true;
 }
 
@@ -175,7 +174,7 @@ static bool wait_until_done(const struct encryption_change *c, unsigned scopes) 
 
 static bool has_restore_point_since(const struct cluster *cluster, uint64_t since_ms) {
     struct status daemons = {0};
-    double elapsed_ms = (double)(admin_now_ms() - since_ms);
+    double elapsed_ms = (double)(posix_mono_ms() - since_ms);
     bool gathered = status_gather(cluster, &daemons);
     struct status_range age = status_range(&daemons, "tercet_scrubber_moment_seconds");
     bool is_known = status_range(&daemons, "tercet_scrubber_restore_point_known").min > 0;

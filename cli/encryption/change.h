@@ -10,7 +10,7 @@
 
 struct encryption_change {
     struct survey *survey;
-    uint64_t deadline_ms; /* of admin_now_ms, for waiting on the daemons */
+    uint64_t deadline_ms; /* of posix_mono_ms, for waiting on the daemons */
     bool archive_is_offline;
     bool is_forced;
 };

@@ -5,8 +5,8 @@
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "cli/common/root_key.h"
-#include "cluster/admin/clock.h"
 #include "daemon/key_providers/rootkey.h"
+#include "env/posix/millis.h"
 #include "report.h"
 
 static struct {
@@ -73,7 +73,7 @@ static int run_on_cluster(const struct command_call *call) {
     struct survey survey = {.cluster = cluster, .root = root, .archive_url = options.archive};
     const struct encryption_change change = {
         .survey = &survey,
-        .deadline_ms = options.timeout_s ? admin_now_ms() + options.timeout_s * 1000 : UINT64_MAX,
+        .deadline_ms = options.timeout_s ? posix_mono_ms() + options.timeout_s * 1000 : UINT64_MAX,
         .archive_is_offline = options.archive_is_offline,
         .is_forced = options.force};
     bool ok = survey_open(&survey) &&

@@ -1,11 +1,11 @@
 /* `tercet heal`: groups with fewer than three storage replicas, and the progress of their
  * repair. */
 #include "cli/commands.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/admin/repair.h"
 #include "cluster/emit/emit.h"
+#include "env/posix/millis.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -37,7 +37,7 @@ struct watch {
  * or if there was no progress. */
 static uint64_t estimate_remaining_s(struct watch *w, uint64_t group_id, uint64_t done,
                                      uint64_t total) {
-    uint64_t now_ms = admin_now_ms(), eta_s = UINT64_MAX;
+    uint64_t now_ms = posix_mono_ms(), eta_s = UINT64_MAX;
     struct sample *s = NULL;
     for (size_t i = 0; i < w->count && s == NULL; i++)
         if (w->samples[i].group_id == group_id)
@@ -152,7 +152,7 @@ static bool check_groups(struct cluster *c, struct watch *w, bool measure_rate) 
     cluster_request_reports(c);
     groups_of(c, &g);
     if (measure_rate && remember_copies(w, &g)) {
-        admin_sleep_ms(ROUND_MS);
+        posix_sleep_ms(ROUND_MS);
         groups_free(&g);
         cluster_request_reports(c);
         groups_of(c, &g);
@@ -178,7 +178,7 @@ static int run_heal(const struct command_call *call) {
     options.json = call->json;
     bool is_healed = check_groups(call->cluster, &w, /* measure_rate= */ !options.watch);
     while (options.watch && !is_healed) {
-        admin_sleep_ms(ROUND_MS);
+        posix_sleep_ms(ROUND_MS);
         is_healed = check_groups(call->cluster, &w, /* measure_rate= */ false);
     }
     return is_healed ? 0 : 1;

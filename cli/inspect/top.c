@@ -4,10 +4,10 @@
 #include "base/map.h"
 #include "base/sort.h"
 #include "cli/commands.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
+#include "env/posix/millis.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -265,7 +265,7 @@ static void print_report(struct top *t) {
 
 static int sample_and_print(struct top *t, uint64_t interval_ms, uint64_t count) {
     for (uint64_t i = 0; count == 0 || i <= count; i++) {
-        uint64_t now_ms = admin_now_ms();
+        uint64_t now_ms = posix_mono_ms();
         if (cluster_request_reports(t->cluster) == 0) {
             fprintf(stderr, "tercet: no storage node responds; run `tercet nodes` for details\n");
             return 1;
@@ -275,7 +275,7 @@ static int sample_and_print(struct top *t, uint64_t interval_ms, uint64_t count)
         if (i > 0)
             print_report(t);
         if (count == 0 || i < count)
-            admin_sleep_ms(interval_ms);
+            posix_sleep_ms(interval_ms);
     }
     return 0;
 }

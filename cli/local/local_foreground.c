@@ -1,6 +1,6 @@
 /* `tercet local up --foreground`: the process keeps running, as the first process of a container
  * must, and the daemons are its children. */
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 #include "local.h"
 #include "process.h"
 
@@ -72,7 +72,7 @@ static void reap_children(void) {
 
 /* Restart the daemons that have exited. Returns false if one has to wait for RESTART_MS. */
 static bool restart_exited(const struct layout *l, uint64_t started_ms[LAYOUT_DAEMONS_MAX + 1]) {
-    uint64_t now_ms = admin_now_ms();
+    uint64_t now_ms = posix_mono_ms();
     bool all = true;
     for (size_t i = 0; i < l->count + (l->regions.count > 0); i++) {
         const struct layout_daemon *d = i < l->count ? &l->daemons[i] : &layout_relay;

@@ -1,8 +1,8 @@
 /* `tercet region export` and `tercet region add` between all local regions. */
 #include "cli/common/connect.h"
 #include "cli/region/region_view.h"
-#include "cluster/admin/clock.h"
 #include "cluster/status/region_health.h"
+#include "env/posix/millis.h"
 #include "local_regions.h"
 #include "process.h"
 #include "proto/arena.h"
@@ -67,18 +67,18 @@ static bool run_step(struct introduction *in, const struct layout *l, struct clu
                      const struct step *step) {
     const struct layout_daemon *replicator = layout_find(l, "replicator-a");
     const char *name = l->regions.names[l->region];
-    uint64_t began_ms = admin_now_ms(), notice_ms = began_ms + NOTICE_MS;
-    while (process_find(l, replicator) != 0 && admin_now_ms() < began_ms + TIMEOUT_MS) {
+    uint64_t began_ms = posix_mono_ms(), notice_ms = began_ms + NOTICE_MS;
+    while (process_find(l, replicator) != 0 && posix_mono_ms() < began_ms + TIMEOUT_MS) {
         struct region_view v;
         enum outcome outcome = region_view_open(&v, c) ? step->run(in, l, &v) : NOT_YET;
         region_view_close(&v);
         if (outcome != NOT_YET)
             return outcome == DONE;
-        if (admin_now_ms() > notice_ms) {
-            notice_ms = admin_now_ms() + NOTICE_MS;
+        if (posix_mono_ms() > notice_ms) {
+            notice_ms = posix_mono_ms() + NOTICE_MS;
             fprintf(stderr, "tercet local: waiting for %s to %s\n", name, step->goal);
         }
-        admin_sleep_ms(POLL_MS);
+        posix_sleep_ms(POLL_MS);
     }
     fprintf(stderr, "tercet local: %s did not %s; see %s/log/%s.log, and repeat this command\n",
             name, step->goal, l->data, replicator->node);

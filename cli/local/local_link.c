@@ -1,7 +1,7 @@
 #include "local_link.h"
 
-#include "cluster/admin/clock.h"
 #include "cluster/emit/emit.h"
+#include "env/posix/millis.h"
 #include "process.h"
 #include "relay.h"
 
@@ -31,17 +31,17 @@ static const char *state_name(struct relay_link link) {
 
 static bool start_relay(const struct layout *l) {
     uint16_t last_port = layout_relay_port(l, l->regions.count - 1);
-    uint64_t until_ms = admin_now_ms() + START_TIMEOUT_MS;
+    uint64_t until_ms = posix_mono_ms() + START_TIMEOUT_MS;
     if (process_port_taken(last_port))
         return process_find(l, &layout_relay) != 0;
     /* A relay may be running that was started before the last region was added. */
     TC_IGNORE(process_signal(l, &layout_relay, SIGKILL));
-    while (process_port_taken(layout_relay_port(l, 0)) && admin_now_ms() < until_ms)
-        admin_sleep_ms(20);
+    while (process_port_taken(layout_relay_port(l, 0)) && posix_mono_ms() < until_ms)
+        posix_sleep_ms(20);
     if (local_start(l, &layout_relay, 1) != 0)
         return false;
-    while (!process_port_taken(last_port) && admin_now_ms() < until_ms)
-        admin_sleep_ms(20);
+    while (!process_port_taken(last_port) && posix_mono_ms() < until_ms)
+        posix_sleep_ms(20);
     return process_find(l, &layout_relay) != 0;
 }
 

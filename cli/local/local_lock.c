@@ -1,7 +1,6 @@
 #include "local_lock.h"
 
-#include "cluster/admin/clock.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "process.h"
 
 #include <limits.h>
@@ -14,16 +13,16 @@ enum {
 };
 
 bool local_lock_cluster(const struct layout *l) {
-    uint64_t until_ms = admin_now_ms() + WAIT_MS;
+    uint64_t until_ms = posix_mono_ms() + WAIT_MS;
     long pid = 0;
     bool reported = false;
     tc_err err;
-    while ((err = posix_lock(l->data, &pid)) == TC_EBUSY && admin_now_ms() < until_ms) {
+    while ((err = posix_lock(l->data, &pid)) == TC_EBUSY && posix_mono_ms() < until_ms) {
         if (!reported)
             fprintf(stderr, "tercet local: waiting for process %ld, which is using %s\n", pid,
                     l->data);
         reported = true;
-        admin_sleep_ms(POLL_MS);
+        posix_sleep_ms(POLL_MS);
     }
     if (err == TC_OK || err == TC_EUNSUPPORTED)
         return true;

@@ -1,6 +1,5 @@
 /* Finding and locking a local cluster, and applying the options to its layout. */
-#include "cluster/admin/clock.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "local.h"
 #include "local_lock.h"
 #include "local_root_key.h"
@@ -155,7 +154,7 @@ bool local_defer_to_foreground(const struct layout *l, const char *verb, int *re
     }
     (void)kill((pid_t)pid, SIGTERM);
     while (posix_lock_holder(l->data, &holder) == TC_EBUSY && holder == pid)
-        admin_sleep_ms(50);
+        posix_sleep_ms(50);
     *ret_code = 0;
     return true;
 }

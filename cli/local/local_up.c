@@ -1,7 +1,7 @@
 /* Starting a local cluster. */
 #include "cli/common/files.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/directory.h"
+#include "env/posix/millis.h"
 #include "local.h"
 #include "local_keys.h"
 #include "local_link.h"
@@ -150,29 +150,29 @@ static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
 /* Only a warning, because the cluster serves its clients without this daemon. */
 static void wait_for_optional(const struct layout *l, const char *node) {
     const struct layout_daemon *d = layout_find(l, node);
-    uint64_t until_ms = admin_now_ms() + OPTIONAL_TIMEOUT_MS;
+    uint64_t until_ms = posix_mono_ms() + OPTIONAL_TIMEOUT_MS;
     char reason[PROCESS_REASON_BYTES];
     if (d == NULL || local_is_left_out(l, d))
         return;
     while (!local_foreground_is_stopping() && !process_ready(d->admin_port, reason)) {
-        if (process_find(l, d) == 0 || admin_now_ms() > until_ms) {
+        if (process_find(l, d) == 0 || posix_mono_ms() > until_ms) {
             fprintf(stderr, "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n",
                     d->node, reason, l->data, d->node);
             return;
         }
-        admin_sleep_ms(20);
+        posix_sleep_ms(20);
     }
 }
 
 static bool wait_ready(const struct layout *l) {
-    uint64_t began_ms = admin_now_ms(), check_ms = began_ms + READY_CHECK_MS;
+    uint64_t began_ms = posix_mono_ms(), check_ms = began_ms + READY_CHECK_MS;
     for (size_t i = 0; i < l->count && !local_foreground_is_stopping();) {
         const struct layout_daemon *d = &l->daemons[i];
         if (!is_starting(l, d)) {
             i++;
             continue;
         }
-        uint64_t now_ms = admin_now_ms();
+        uint64_t now_ms = posix_mono_ms();
         const struct layout_daemon *lost = now_ms > check_ms ? find_exited(l) : NULL;
         if (lost || now_ms > began_ms + READY_TIMEOUT_MS) {
             const char *node = lost ? lost->node : d->node;
@@ -186,7 +186,7 @@ static bool wait_ready(const struct layout *l) {
                     layout_is(d, DAEMON_ROUTER) ? "waiting for its storage nodes" : "starting",
                     (unsigned long long)(now_ms - began_ms) / 1000);
         }
-        admin_sleep_ms(20);
+        posix_sleep_ms(20);
     }
     wait_for_optional(l, "replicator-a");
     wait_for_optional(l, "console-a");
@@ -282,7 +282,7 @@ static bool for_each(const struct local_clusters *all, bool (*step)(const struct
 }
 
 int local_up(const struct local_clusters *all, const struct local_options *o) {
-    uint64_t started_ms = admin_now_ms();
+    uint64_t started_ms = posix_mono_ms();
     if ((o->fresh && !for_each(all, local_delete_cluster)) || !for_each(all, prepare_start) ||
         !for_each(all, start_daemons) || !for_each(all, wait_ready))
         return 1;
@@ -290,6 +290,6 @@ int local_up(const struct local_clusters *all, const struct local_options *o) {
     if (all->count > 1 && (o->regions || o->fresh) && !local_foreground_is_stopping() &&
         !local_regions_introduce(all))
         return 1;
-    print_greeting(all, admin_now_ms() - started_ms);
+    print_greeting(all, posix_mono_ms() - started_ms);
     return 0;
 }

@@ -4,7 +4,7 @@
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 #include "local_keys.h"
 
 #include <arpa/inet.h>
@@ -19,7 +19,6 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -145,7 +144,7 @@ static bool raise_session_weight(size_t sessions) {
             return true;
         if (errno != EAGAIN)
             return false;
-        admin_sleep_ms(50); /* the kernel rate-limits these changes system-wide */
+        posix_sleep_ms(50); /* the kernel rate-limits these changes system-wide */
     }
     return false;
 }
@@ -276,11 +275,11 @@ tc_err process_signal(const struct layout *l, const struct layout_daemon *d, int
 
 tc_err process_wait_gone(const struct layout *l, const struct layout_daemon *d,
                          uint64_t timeout_ms) {
-    uint64_t until_ms = admin_now_ms() + timeout_ms;
+    uint64_t until_ms = posix_mono_ms() + timeout_ms;
     while (process_find(l, d) != 0) {
-        if (admin_now_ms() >= until_ms)
+        if (posix_mono_ms() >= until_ms)
             return TC_ETIMEOUT;
-        admin_sleep_ms(20);
+        posix_sleep_ms(20);
     }
     return TC_OK;
 }

@@ -2,7 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/minmax.h"
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 #include "process.h"
 
 #include <errno.h>
@@ -164,7 +164,7 @@ static bool deliver(struct connection *c, size_t side, struct relay_link link, u
 }
 
 static void serve(struct connection *c, struct relay_link link, const struct pollfd polled[2]) {
-    uint64_t now_ms = admin_now_ms();
+    uint64_t now_ms = posix_mono_ms();
     bool lives = link.state == RELAY_DROPPING || (link.state == RELAY_UP && !c->has_lost_bytes);
     for (size_t i = 0; i < 2 && lives; i++) {
         if (polled[i].revents && (polled[i].events & POLLIN))
@@ -176,7 +176,7 @@ static void serve(struct connection *c, struct relay_link link, const struct pol
 }
 
 static void wait_for_work(struct relay *r) {
-    uint64_t now_ms = admin_now_ms(), wait_ms = IDLE_MS;
+    uint64_t now_ms = posix_mono_ms(), wait_ms = IDLE_MS;
     for (size_t i = 0; i < POLLED - LAYOUT_REGIONS_MAX; i++) {
         const struct connection *c = &r->connections[i / 2];
         const struct side *s = &c->sides[i % 2];

@@ -7,8 +7,8 @@
 #include "cli/local/local.h"
 #include "cli/local/process.h"
 #include "cli/transfer/interrupt.h"
-#include "cluster/admin/clock.h"
 #include "drill_cluster.h"
+#include "env/posix/millis.h"
 #include "print_message.h"
 #include "restore/copy/copy.h"
 #include "restore/recovery/restore_undo.h"
@@ -134,7 +134,7 @@ static bool copy_source(struct drill *d) {
 /* ---- the work */
 
 static bool rehearse(struct drill *d, const char *directory) {
-    const uint64_t began_ms = admin_now_ms(), wall_ms = posix_wall_ms();
+    const uint64_t began_ms = posix_mono_ms(), wall_ms = posix_wall_ms();
     struct drill_cluster cluster = {.layout = &d->scratch};
     if (!find_source(d) || !local_set_paths(&d->scratch, directory) ||
         !drill_cluster_prepare(&cluster, d->options->port, &d->place) || !copy_source(d))
@@ -145,7 +145,7 @@ static bool rehearse(struct drill *d, const char *directory) {
         return false;
     printf("Age of the data %" PRIu64 " s, when the drill began\nTime taken      %.1f s\n",
            wall_ms > r->state.at_ms ? (wall_ms - r->state.at_ms) / 1000 : 0,
-           (double)(admin_now_ms() - began_ms) / 1000);
+           (double)(posix_mono_ms() - began_ms) / 1000);
     return r->state.verdict == RESTORE_COMPLETE && !r->lacks_secrets;
 }
 

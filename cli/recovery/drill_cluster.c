@@ -5,8 +5,8 @@
 #include "cli/common/files.h"
 #include "cli/common/root_key.h"
 #include "cli/local/process.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/groups.h"
+#include "env/posix/millis.h"
 #include "schema/backup.h"
 #include "scrub/run/run.h"
 
@@ -172,13 +172,13 @@ static bool is_serving(const struct layout *l, struct cluster *c, size_t group_c
 }
 
 static bool wait_until_serving(const struct layout *l, struct cluster *c, size_t group_count) {
-    const uint64_t until_ms = admin_now_ms() + READY_TIMEOUT_MS;
+    const uint64_t until_ms = posix_mono_ms() + READY_TIMEOUT_MS;
     while (!is_serving(l, c, group_count)) {
         if (waitpid(-1, NULL, WNOHANG) != 0)
             return fail_with_log(l, "has lost a daemon");
-        if (admin_now_ms() > until_ms)
+        if (posix_mono_ms() > until_ms)
             return fail_with_log(l, "does not serve all groups");
-        admin_sleep_ms(POLL_MS);
+        posix_sleep_ms(POLL_MS);
     }
     return true;
 }

@@ -3,9 +3,9 @@
 #include "cli/commands.h"
 #include "cli/common/connect.h"
 #include "cli/common/root_key.h"
-#include "cluster/admin/clock.h"
 #include "cluster/emit/emit.h"
 #include "engine/system/system.h"
+#include "env/posix/millis.h"
 #include "print_message.h"
 #include "recover_into.h"
 #include "recover_print.h"
@@ -62,16 +62,16 @@ static bool refresh_gone(struct recover_job *j) {
 
 /* Replaces the reports that j->recovery.groups points into. */
 static bool wait_for_catalog(struct recover_job *j) {
-    const uint64_t until_ms = admin_now_ms() + CATALOG_PATIENCE_MS;
+    const uint64_t until_ms = posix_mono_ms() + CATALOG_PATIENCE_MS;
     while (!refresh_gone(j)) {
-        if (admin_now_ms() >= until_ms) {
+        if (posix_mono_ms() >= until_ms) {
             recovery_error(&reporter,
                            "cannot check for groups that have lost all replicas, because the "
                            "catalog cannot be read; run this command again. If a table record is "
                            "damaged, `tercet tables` names it");
             return false;
         }
-        admin_sleep_ms(CATALOG_PAUSE_MS);
+        posix_sleep_ms(CATALOG_PAUSE_MS);
     }
     return true;
 }

@@ -2,10 +2,10 @@
 #include "cli/commands.h"
 #include "cli/common/progress.h"
 #include "cli/common/root_key.h"
-#include "cluster/admin/clock.h"
 #include "drill.h"
 #include "engine/archive/tails.h"
 #include "engine/intake/intake.h"
+#include "env/posix/millis.h"
 #include "print_message.h"
 #include "restore/plan/pins.h"
 #include "restore/recovery/restore_cluster.h"
@@ -67,7 +67,7 @@ static const struct recovery_reporter reporter = {print_message, print_progress,
 static void print_result(const struct cluster_restore *r, uint64_t began_ms) {
     char text[RESTORE_TIME_BYTES];
     const char *until = restore_time_text(r->state.at_ms, text);
-    uint64_t took_ms = admin_now_ms() - began_ms;
+    uint64_t took_ms = posix_mono_ms() - began_ms;
     printf("Restored %zu tables with %s items, %s, in %" PRIu64 ".%" PRIu64 " s\n",
            cluster_restore_table_count(r), progress_count(r->state.sum.items).text,
            progress_bytes(r->state.sum.bytes).text, took_ms / 1000, took_ms % 1000 / 100);
@@ -137,7 +137,7 @@ static void use_place(struct cluster_restore *r, const struct restore_place *pla
 
 static bool restore_and_report(struct job *j) {
     struct cluster_restore *r = &j->restore;
-    const uint64_t began_ms = admin_now_ms();
+    const uint64_t began_ms = posix_mono_ms();
     const bool has_local_parts = j->place.node_count > 1;
     if (has_local_parts) {
         r->part_count = j->place.node_count;
@@ -172,7 +172,7 @@ static bool undo_and_report(struct job *j) {
 }
 
 static const struct cluster_restore *restore_for_drill(const struct restore_place *place) {
-    const uint64_t began_ms = admin_now_ms();
+    const uint64_t began_ms = posix_mono_ms();
     use_place(&job.restore, place);
     job.restore.is_drill = true;
     if (!cluster_restore_run(&job.restore) || !cluster_restore_finish(&job.restore))

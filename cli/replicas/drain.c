@@ -1,10 +1,10 @@
 /* `tercet drain`: mark a storage node, so that autoadmin moves all its replicas elsewhere. */
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
+#include "env/posix/millis.h"
 
 #include <stdio.h>
 
@@ -115,7 +115,7 @@ static int wait_until_empty(struct view *v, const char *node) {
         if (h.replicas == 0)
             return 0;
         before = h.replicas;
-        admin_sleep_ms(500);
+        posix_sleep_ms(500);
     }
 }
 

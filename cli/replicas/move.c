@@ -2,10 +2,10 @@
  * leadership. */
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
+#include "env/posix/millis.h"
 #include "rpc/target.h"
 
 #include <inttypes.h>
@@ -146,8 +146,8 @@ static tc_err request_transfer(const struct view *v, const struct group *g, uint
 
 /* Wait until another replica reports that it is the leader. */
 static int wait_for_leader(struct view *v, uint64_t group_id, uint32_t old_replica_id) {
-    uint64_t until_ms = admin_now_ms() + TRANSFER_WAIT_MS;
-    while (admin_now_ms() < until_ms) {
+    uint64_t until_ms = posix_mono_ms() + TRANSFER_WAIT_MS;
+    while (posix_mono_ms() < until_ms) {
         groups_free(&v->groups);
         cluster_request_reports(v->cluster);
         groups_of(v->cluster, &v->groups);
@@ -157,7 +157,7 @@ static int wait_for_leader(struct view *v, uint64_t group_id, uint32_t old_repli
                    group_id);
             return 0;
         }
-        admin_sleep_ms(20);
+        posix_sleep_ms(20);
     }
     fprintf(stderr,
             "tercet transfer: group %" PRIu64 " has no new leader after %d s. The other replicas "

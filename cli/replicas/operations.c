@@ -3,17 +3,15 @@
 
 #include "cli/commands.h"
 #include "cli/common/view.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/catalog/reshape.h"
 #include "cluster/emit/emit.h"
 #include "core/reshape/reshape.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 enum {
     WAIT_MS = 60000,
@@ -78,9 +76,9 @@ static void report_step(const Tercet__Pb__ReshapeOrder *o, int *last_step) {
 }
 
 static int wait_for_operation(struct catalog *c, const Tercet__Pb__ReshapeOrder *request) {
-    uint64_t until_ms = admin_now_ms() + WAIT_MS;
+    uint64_t until_ms = posix_mono_ms() + WAIT_MS;
     int last_step = -1, code = 1;
-    while (admin_now_ms() < until_ms) {
+    while (posix_mono_ms() < until_ms) {
         Tercet__Pb__ReshapeOrder *o = NULL;
         tc_err err = catalog_reshape_read(c, request->parents[0], &o);
         bool settled = err == TC_OK && o && is_settled(o, &code);
@@ -90,7 +88,7 @@ static int wait_for_operation(struct catalog *c, const Tercet__Pb__ReshapeOrder 
             tercet__pb__reshape_order__free_unpacked(o, NULL);
         if (settled)
             return code;
-        admin_sleep_ms(POLL_MS);
+        posix_sleep_ms(POLL_MS);
     }
     fprintf(stderr,
             "tercet %s: group %" PRIu64 " has not finished after %d s. The request remains active; "

@@ -4,8 +4,8 @@
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/local/process.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/cluster.h"
+#include "env/posix/millis.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,12 +25,12 @@ static void check_daemon(const char *node, uint16_t port, struct tally *t) {
     char reason[PROCESS_REASON_BYTES];
     t->checked++;
     while (!process_ready(port, reason)) {
-        if (admin_now_ms() >= t->grace_until_ms || !process_port_taken(port)) {
+        if (posix_mono_ms() >= t->grace_until_ms || !process_port_taken(port)) {
             t->unready++;
             printf("not ready: %s: %s\n", node, reason);
             return;
         }
-        admin_sleep_ms(RETRY_MS);
+        posix_sleep_ms(RETRY_MS);
     }
 }
 
@@ -52,7 +52,7 @@ static void check_configured(struct tally *t) {
 }
 
 static struct tally check_machine(void) {
-    struct tally t = {.grace_until_ms = admin_now_ms() + GRACE_MS};
+    struct tally t = {.grace_until_ms = posix_mono_ms() + GRACE_MS};
     struct layout l = {0};
     if (!connect_find_local(&l))
         check_configured(&t);

@@ -1,8 +1,8 @@
 /* `tercet status`: whether the cluster is healthy, and what to do next if it is not. */
 #include "status.h"
 #include "cli/commands.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/cluster.h"
+#include "env/posix/millis.h"
 #include "restore/recovery/recover_pending.h"
 
 #include <stdio.h>
@@ -28,12 +28,12 @@ static void warn_of_pending_check(struct cluster *c, struct status *s) {
 static int run_status(const struct command_call *call) {
     struct cluster *c = call->cluster;
     static struct status s;
-    uint64_t until_ms = admin_now_ms() + options.wait_s * 1000;
+    uint64_t until_ms = posix_mono_ms() + options.wait_s * 1000;
     const char *reported = NULL;
     for (; status_gather(c, &s); status_deinit(&s)) {
         status_check(&s);
         bool healthy = status_problem_count(&s) == 0;
-        if (healthy || admin_now_ms() >= until_ms) {
+        if (healthy || posix_mono_ms() >= until_ms) {
             warn_of_pending_check(c, &s);
             status_print(&s, call->json);
             status_deinit(&s);
@@ -42,7 +42,7 @@ static int run_status(const struct command_call *call) {
         if (reported != s.findings[0].advice.action)
             fprintf(stderr, "tercet: waiting, because %s\n", s.findings[0].text);
         reported = s.findings[0].advice.action;
-        admin_sleep_ms(RETRY_MS);
+        posix_sleep_ms(RETRY_MS);
         cluster_discover(c); /* a node that was drained is forgotten after a while */
     }
     status_deinit(&s);

@@ -2,9 +2,8 @@
 #include "base/map.h"
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
-#include "cluster/admin/clock.h"
 #include "core/json/json_view.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "http/apiclient/client.h"
 #include "stream/trigger/consumer.h"
 
@@ -88,7 +87,7 @@ static tc_err list_shards(struct tail *t, const char *parent, struct tc_buf *sha
         TC_TRY(request(t, "DescribeStream"));
         TC_TRY(trigger_parse_listing(response(t), &page));
         if (page.enabling)
-            admin_sleep_ms(POLL_MS);
+            posix_sleep_ms(POLL_MS);
         else
             tc_buf_append(shards, page.shards, page.count * sizeof *page.shards);
     } while (page.enabling || page.after[0]);
@@ -188,7 +187,7 @@ static tc_err follow(struct tail *t, const char *table) {
             TC_TRY(add_readers(t, ended.id, /* latest= */ false));
         }
         if (t->printed == printed)
-            admin_sleep_ms(POLL_MS);
+            posix_sleep_ms(POLL_MS);
     }
     fputs("the stream is disabled, and has no further records\n", stderr);
     return TC_EEND;

@@ -2,8 +2,8 @@
 
 #include "base/minmax.h"
 #include "cli/common/root_key.h"
-#include "cluster/admin/clock.h"
 #include "core/cluster/format_levels.h"
+#include "env/posix/millis.h"
 #include "iam/admin/admin.h"
 #include "proto/bytes.h"
 #include "rpc/target.h"
@@ -63,7 +63,7 @@ static bool choose_stream(const struct view *v, Tercet__Pb__TriggerRecord *d) {
  * date the records, and this machine's may differ. */
 static uint64_t read_cluster_ms(const struct cluster *c) {
     Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
-    const uint64_t began_ms = admin_now_ms();
+    const uint64_t began_ms = posix_mono_ms();
     uint64_t slowest_ms = UINT64_MAX; /* as of began_ms */
     request.group_id = SYSTEM_GID;
     for (size_t i = 0; i < c->storage_count; i++) {
@@ -74,10 +74,10 @@ static uint64_t read_cluster_ms(const struct cluster *c) {
         TC_IGNORE(proto_call_read_log(rpc_target(c->rpc, c->storage[i], CLOCK_DEADLINE_MS),
                                       &request, &reply));
         if (reply && reply->now_ms)
-            slowest_ms = min_u64(slowest_ms, reply->now_ms - (admin_now_ms() - began_ms));
+            slowest_ms = min_u64(slowest_ms, reply->now_ms - (posix_mono_ms() - began_ms));
         tercet__pb__read_log_reply__free_unpacked(reply, NULL);
     }
-    return slowest_ms == UINT64_MAX ? 0 : slowest_ms + (admin_now_ms() - began_ms);
+    return slowest_ms == UINT64_MAX ? 0 : slowest_ms + (posix_mono_ms() - began_ms);
 }
 
 /* Records are dated in whole seconds. LATEST is therefore the next second, and the command waits
@@ -91,7 +91,7 @@ static bool choose_start(const struct view *v, struct trigger_request *r) {
         return fail("no storage node reported the time; check `tercet status` and try again");
     if (r->latest) {
         d->start_s = d->created_ms / 1000 + 1;
-        admin_sleep_ms(d->start_s * 1000 - d->created_ms + 1);
+        posix_sleep_ms(d->start_s * 1000 - d->created_ms + 1);
     }
     return true;
 }

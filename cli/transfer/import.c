@@ -3,9 +3,8 @@
 
 #include "base/hash.h"
 #include "cli/commands.h"
-#include "cluster/admin/clock.h"
 #include "endpoint.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "transfer/options.h"
 
 #include <stdio.h>
@@ -84,7 +83,7 @@ static bool add_files(struct options *o, char **names, size_t count) {
                                          .clock = &clock.clock,
                                          .key_id = getenv("TERCET_S3_KEY_ID"),
                                          .secret = getenv("TERCET_S3_SECRET"),
-                                         .seed = admin_now_ms()};
+                                         .seed = posix_mono_ms()};
     for (size_t i = 0; i < count; i++)
         if (!import_files_add(&o->files, names[i], &env))
             return false;

@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "cli/common/printable.h"
-#include "cluster/admin/clock.h"
 #include "core/key/key.h"
+#include "env/posix/millis.h"
 #include "interrupt.h"
 
 #include <inttypes.h>
@@ -58,7 +58,7 @@ static void print_note(void *user, uint64_t line, const char *text) {
 static bool save_progress(struct run *r) {
     const struct import_at next = {r->at.file, r->at.row + 1};
     const struct import_at mark = import_load_mark(r->load, next);
-    r->saved_ms = admin_now_ms();
+    r->saved_ms = posix_mono_ms();
     if (import_at_cmp(mark, r->state.mark) < 0)
         return true; /* still skipping rows that an earlier run imported */
     uint64_t rows = r->rows;
@@ -72,7 +72,7 @@ static bool save_progress(struct run *r) {
 static bool save_if_due(struct run *r) {
     if (import_state_pending(&r->state) >= PENDING_MAX)
         return import_load_drain(r->load) && save_progress(r);
-    return admin_now_ms() - r->saved_ms < SAVE_MS || save_progress(r);
+    return posix_mono_ms() - r->saved_ms < SAVE_MS || save_progress(r);
 }
 
 /* ---- one file */
@@ -279,7 +279,7 @@ int import_run(const struct import_plan *plan, struct client *client) {
                     .progress = {.verb = plan->dry_run ? "checking" : "importing",
                                  .unit = "rows",
                                  .total = plan->files->has_input ? 0 : plan->files->bytes},
-                    .saved_ms = admin_now_ms(),
+                    .saved_ms = posix_mono_ms(),
                     .stop = interrupt_install()};
     int status = 1;
     r.config.csv.attributes = plan->table->attributes;

@@ -1,10 +1,10 @@
 #include "table_info.h"
 
 #include "cli/common/printable.h"
-#include "cluster/admin/clock.h"
 #include "core/item/api_limits.h"
 #include "core/json/json_fields.h"
 #include "core/json/json_view.h"
+#include "env/posix/millis.h"
 
 #include <stdio.h>
 
@@ -221,7 +221,7 @@ tc_err table_info_create(struct client *c, const char *name, const char *keys,
     if (err == TC_OK)
         err = table_info_get(c, name, ret);
     while (err == TC_OK && !tc_slice_eq(ret->status, TC_SLICE_LIT("ACTIVE"))) {
-        admin_sleep_ms(WAIT_MS);
+        posix_sleep_ms(WAIT_MS);
         err = table_info_get(c, name, ret);
     }
     return err;

@@ -2,7 +2,7 @@
  * is also checked over ssh, because the admin ports listen only on localhost. */
 #include "base/buf.h"
 #include "cli/setup/plan.h"
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 #include "upgrade.h"
 
 #include <fcntl.h>
@@ -70,7 +70,7 @@ static pid_t spawn_ssh(const struct target *t, const char *host, const char *scr
 /* Read until the end of the output. False: the deadline came first. */
 static bool read_output(int fd, uint64_t deadline_ms, struct tc_buf *text) {
     struct pollfd readable = {.fd = fd, .events = POLLIN};
-    for (uint64_t now_ms; (now_ms = admin_now_ms()) < deadline_ms;) {
+    for (uint64_t now_ms; (now_ms = posix_mono_ms()) < deadline_ms;) {
         char part[16384];
         if (poll(&readable, 1, (int)(deadline_ms - now_ms)) <= 0)
             continue;
@@ -94,7 +94,7 @@ static bool run_remote(const struct target *t, const char *host, const char *scr
     }
     pid_t pid = spawn_ssh(t, host, script, input, ends[1]);
     close(ends[1]);
-    if (pid > 0 && !read_output(ends[0], admin_now_ms() + timeout_s * 1000, ret_text)) {
+    if (pid > 0 && !read_output(ends[0], posix_mono_ms() + timeout_s * 1000, ret_text)) {
         (void)kill(pid, SIGKILL);
         tc_buf_printf(ret_text, "\nssh did not finish within %" PRIu64 " s", timeout_s);
     }

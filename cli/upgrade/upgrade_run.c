@@ -1,6 +1,6 @@
 /* `tercet upgrade run`: upgrade one part of the cluster at a time, wait until it is healthy, and
  * watch it. If the cluster degrades, roll all parts back. */
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 #include "upgrade.h"
 
 #include <stdio.h>
@@ -36,7 +36,7 @@ static struct upgrade_figures measure_period(const struct run *r) {
     struct upgrade_figures *now = before + t->figures_count;
     char why[UPGRADE_REASON_BYTES];
     (void)t->check(t->user, SIZE_MAX, before, why);
-    admin_sleep_ms(r->watch_ms);
+    posix_sleep_ms(r->watch_ms);
     (void)t->check(t->user, SIZE_MAX, now, why);
     for (size_t i = 0; i < t->figures_count; i++) {
         struct upgrade_figures f = upgrade_figures_since(&before[i], &now[i]);
@@ -55,14 +55,14 @@ static struct upgrade_figures measure_period(const struct run *r) {
 /* Wait until every daemon is ready and every group is fully replicated. */
 static bool wait_until_healthy(const struct run *r, size_t latest, char why[UPGRADE_REASON_BYTES]) {
     const struct upgrade_target *t = r->target;
-    uint64_t until_ms = admin_now_ms() + HEALTHY_TIMEOUT_MS;
+    uint64_t until_ms = posix_mono_ms() + HEALTHY_TIMEOUT_MS;
     for (;;) {
         enum upgrade_state state = t->check(t->user, latest, NULL, why);
         if (state == UPGRADE_HEALTHY)
             return true;
-        if (state == UPGRADE_LOST || admin_now_ms() > until_ms)
+        if (state == UPGRADE_LOST || posix_mono_ms() > until_ms)
             return false;
-        admin_sleep_ms(t->poll_ms);
+        posix_sleep_ms(t->poll_ms);
     }
 }
 
@@ -107,11 +107,11 @@ static bool is_only_slow(const struct run *r, struct upgrade_figures now) {
 
 static bool upgrade_part(const struct run *r, size_t part, char why[UPGRADE_REASON_BYTES]) {
     const struct upgrade_target *t = r->target;
-    uint64_t began_ms = admin_now_ms();
+    uint64_t began_ms = posix_mono_ms();
     begin_line(r, part);
     if (!t->replace(t->user, part, /* back= */ false, why) || !wait_until_healthy(r, part, why))
         return false;
-    uint64_t took_ms = admin_now_ms() - began_ms;
+    uint64_t took_ms = posix_mono_ms() - began_ms;
     struct upgrade_figures now = measure_period(r);
     for (int again = 0; again < SLOW_AGAIN && is_only_slow(r, now); again++)
         now = measure_period(r);

@@ -8,6 +8,7 @@
  */
 #include "archiver/shell_offers_private.h"
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "daemon/daemon.h"
 
 #include <inttypes.h>
@@ -57,12 +58,7 @@ void offers__note_success(struct offers *o, uint64_t group_id, const struct inta
 }
 
 void offers__forget_late(struct offers *o) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&o->late.groups, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&o->late.groups);
+    tc_map_free_all(&o->late.groups);
     o->late.groups = (struct tc_map){0};
 }
 

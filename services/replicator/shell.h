@@ -96,10 +96,6 @@ struct shell {
     char not_ready[512]; /* empty if the daemon is ready */
 };
 
-static inline uint64_t shell_now_ms(void) {
-    return posix_mono_ns() / 1000000;
-}
-
 static inline struct shell *shell_of(const struct global_task *t) {
     return ((struct shell_thread *)t->user)->shell;
 }

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/minmax.h"
+#include "env/posix/millis.h"
 #include "proto/checksum.h"
 #include "replicator/rules/rights.h"
 #include "rpc/server.h"
@@ -70,10 +71,10 @@ static void reject_while_stopping(struct served_call *c) {
 /* A replica may be created right after `tercet region add`, before either side has polled. */
 static tc_err await_new_peer(struct global_task *t, const char *region) {
     const struct shell *s = shell_of(t);
-    const uint64_t until_ms = shell_now_ms() + NEW_PEER_MS;
+    const uint64_t until_ms = posix_mono_ms() + NEW_PEER_MS;
     TC_TRY(shell_reload_peers(t));
     while (shell_peer_record(s, region) && !shell_peer_is_reachable(s, region) &&
-           shell_now_ms() < until_ms)
+           posix_mono_ms() < until_ms)
         if (!t->env->pause(t->user, NEW_PEER_PAUSE_MS))
             return TC_EUNAVAILABLE;
     return TC_OK;
@@ -82,7 +83,7 @@ static tc_err await_new_peer(struct global_task *t, const char *region) {
 static tc_err serve_blocking(struct global_task *t, const struct served_call *c,
                              Tercet__Pb__RegionReply *reply) {
     const Tercet__Pb__RegionRequest *q = c->request;
-    if (shell_of(t)->stopping || shell_now_ms() >= c->deadline_ms)
+    if (shell_of(t)->stopping || posix_mono_ms() >= c->deadline_ms)
         return shell_fail(t, TC_EUNAVAILABLE, "tercet-replicator is overloaded or shutting down");
     if (q->change && q->change->kind == TERCET__PB__REGION_CHANGE_KIND__REGION_CREATE)
         TC_TRY(await_new_peer(t, q->change->region));
@@ -197,7 +198,7 @@ void shell_accept_call(void *shell, struct rpc_call *call, struct tc_slice paylo
         .call = call,
         .from = rpc_call_region(call),
         .payload = payload,
-        .deadline_ms = shell_now_ms() + min_u64(left_ms ? left_ms : UINT32_MAX, DEADLINE_MS_MAX)};
+        .deadline_ms = posix_mono_ms() + min_u64(left_ms ? left_ms : UINT32_MAX, DEADLINE_MS_MAX)};
     const uint64_t held_bytes = atomic_fetch_add(&s->request_bytes, payload.len) + payload.len;
     if (payload.len > REQUEST_BYTES_MAX) {
         reject(c, TC_ELIMIT, "the request is larger than %d bytes", REQUEST_BYTES_MAX);

@@ -7,6 +7,7 @@
 #include "cluster/route/route.h"
 #include "cluster/streams/streams_client.h"
 #include "core/quota/share.h"
+#include "env/posix/millis.h"
 #include "proto/checksum.h"
 #include "proto/stream.pb-c.h"
 #include "schema/capture.h"
@@ -90,7 +91,7 @@ void shell_forget_limits(struct shell *s, uint64_t unused_ms) {
     void *value;
     for (size_t at = 0; tc_map_next(&s->limits, &at, &id, &value);) {
         struct limit *limit = value;
-        if (shell_now_ms() < limit->used_ms + unused_ms)
+        if (posix_mono_ms() < limit->used_ms + unused_ms)
             continue;
         tercet__pb__table_descriptor__free_unpacked(limit->table, NULL);
         free(tc_map_del(&s->limits, id));
@@ -108,7 +109,7 @@ static bool admits(void *shell, const Tercet__Pb__TableDescriptor *d) {
         tercet__pb__table_descriptor__free_unpacked(limit->table, NULL);
         limit->table = (Tercet__Pb__TableDescriptor *)proto_dup(&d->base);
     }
-    limit->used_ms = shell_now_ms();
+    limit->used_ms = posix_mono_ms();
     bool open = admit_open(s->admit, d, /* write= */ true);
     for (size_t i = 0; open && i < d->n_indexes; i++) {
         const Tercet__Pb__TableDescriptor index = admit_index_as_table(d, d->indexes[i]);
@@ -206,7 +207,7 @@ uint64_t shell_wall_ms(void *shell) {
 
 static uint64_t read_mono_ms(void *shell) {
     (void)shell;
-    return shell_now_ms();
+    return posix_mono_ms();
 }
 
 static uint64_t read_random(void *shell) {

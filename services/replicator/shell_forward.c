@@ -2,6 +2,7 @@
 #include "shell.h"
 
 #include "base/minmax.h"
+#include "env/posix/millis.h"
 #include "http/client/exchange.h"
 #include "replicator/rules/forward.h"
 
@@ -30,7 +31,7 @@ tc_err shell_forward(struct global_task *t, const char *from,
     struct shell *s = shell_of(t);
     const struct replicator_options *o = &s->options;
     const char *problem = forward_check(request->forward, request->table);
-    const uint64_t now_ms = shell_now_ms();
+    const uint64_t now_ms = posix_mono_ms();
     if (problem)
         return shell_fail(t, TC_EINVAL, "the request cannot be forwarded, because %s", problem);
     if (now_ms >= deadline_ms)

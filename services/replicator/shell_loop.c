@@ -2,6 +2,7 @@
 #include "shell.h"
 
 #include "base/minmax.h"
+#include "env/posix/millis.h"
 
 void shell_post(struct shell *s, struct shell_event *event) {
     const bool open = daemon_queue_push(&s->events, &event->link);
@@ -21,7 +22,7 @@ void shell_wake_loop(struct shell *s) {
 
 /* Return when the next timer is due. */
 static uint64_t run_timers(struct shell *s) {
-    const uint64_t now_ms = shell_now_ms();
+    const uint64_t now_ms = posix_mono_ms();
     if (now_ms >= s->tick_ms) {
         s->tick_ms = UINT64_MAX; /* global_tick may call wake_tick */
         const uint64_t next_ms = global_tick(s->service);

@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/minmax.h"
+#include "env/posix/millis.h"
 #include "proto/checksum.h"
 
 #include <stdio.h>
@@ -108,7 +109,7 @@ static void note_pong(struct shell *s, struct peer_call *c) {
     struct peer *p = c->peer;
     struct address *a = c->address;
     if (a->confirmed) {
-        p->round_trip_ms = shell_now_ms() - c->sent_ms;
+        p->round_trip_ms = posix_mono_ms() - c->sent_ms;
         p->clock_ahead_ms = (int64_t)(min_u64(c->reply->wall_ms, INT64_MAX / 1000000) +
                                       p->round_trip_ms / 2 - shell_wall_ms(s));
         return;
@@ -129,7 +130,7 @@ static void note_result(struct shell *s, struct peer_call *c) {
     const bool failed = c->err == TC_ETIMEOUT ? is_ping && a->heard_ms <= c->sent_ms
                                               : c->err != TC_OK && (is_ping || c->reply == NULL);
     if (c->reply)
-        a->heard_ms = shell_now_ms();
+        a->heard_ms = posix_mono_ms();
     if (is_ping)
         a->pinging = false;
     if (failed)
@@ -193,7 +194,7 @@ static void on_reply(void *user, const struct rpc_reply *reply) {
 static struct peer_call *new_call(struct shell *s, struct peer *p) {
     struct peer_call *c = tc_malloc(sizeof *c);
     *c = (struct peer_call){
-        .event.run = finish_call, .shell = s, .peer = p, .sent_ms = shell_now_ms()};
+        .event.run = finish_call, .shell = s, .peer = p, .sent_ms = posix_mono_ms()};
     if (p)
         p->refs++;
     s->in_flight++;
@@ -267,7 +268,7 @@ static void send_ping(struct shell *s, struct peer *p, struct address *a) {
 }
 
 void shell_ping_peers(struct shell *s) {
-    const uint64_t now_ms = shell_now_ms();
+    const uint64_t now_ms = posix_mono_ms();
     struct tc_slice name;
     void *value;
     s->ping_ms = UINT64_MAX;

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "cluster/route/route.h"
 #include "daemon/rpc/certificate.h"
+#include "env/posix/millis.h"
 #include "proto/storage.pb-c.h"
 
 #include <stdarg.h>
@@ -30,7 +31,7 @@ static void resume_task(void *thread) {
 static bool pause_task(void *user, uint64_t ms) {
     struct shell_thread *thread = user;
     struct shell *s = thread->shell;
-    const uint64_t until_ms = shell_now_ms() + ms;
+    const uint64_t until_ms = posix_mono_ms() + ms;
     while (!s->stopping && daemon_cond_wait(&thread->resumed, &s->lock, until_ms)) {
     }
     return !s->stopping;
@@ -107,9 +108,9 @@ static tc_err poll_cluster(struct global_task *t, uint64_t *identify_ms) {
     tc_buf_append_u8(&s->ca_pem, 0);
     s->self.ca_pem = (char *)s->ca_pem.data;
     shell_forget_limits(s, LIMITS_KEPT_MS);
-    if (shell_now_ms() >= *identify_ms) {
+    if (posix_mono_ms() >= *identify_ms) {
         TC_TRY(identify_cluster(t));
-        *identify_ms = shell_now_ms() + IDENTIFY_MS;
+        *identify_ms = posix_mono_ms() + IDENTIFY_MS;
     }
     TC_TRY(shell_reload_peers(t));
     if (!routes)
@@ -125,15 +126,15 @@ void shell_run_poller(void *thread) {
     pthread_mutex_lock(&s->lock);
     while (pause_task(thread, pause_ms)) {
         struct global_task t = shell_task(thread);
-        first_try_ms = ok || first_try_ms == 0 ? shell_now_ms() : first_try_ms;
+        first_try_ms = ok || first_try_ms == 0 ? posix_mono_ms() : first_try_ms;
         ok = poll_cluster(&t, &identify_ms) == TC_OK;
-        const uint64_t failing_ms = shell_now_ms() - first_try_ms;
+        const uint64_t failing_ms = posix_mono_ms() - first_try_ms;
         if (ok || s->not_ready[0] || failing_ms >= UNREACHABLE_MS)
             (void)snprintf(s->not_ready, sizeof s->not_ready, "%s", ok ? "" : t.problem);
         if (!ok && !logged && failing_ms >= UNREACHABLE_MS)
             DAEMON_WARN(s->daemon->log, "not ready: cause=\"%s\"", t.problem);
         logged = !ok && failing_ms >= UNREACHABLE_MS;
-        pause_ms = ok ? GLOBAL_POLL_MS - shell_now_ms() % GLOBAL_POLL_MS
+        pause_ms = ok ? GLOBAL_POLL_MS - posix_mono_ms() % GLOBAL_POLL_MS
                       : min_u64(RETRY_MS_MIN + failing_ms / 4, GLOBAL_POLL_MS);
         tc_arena_deinit(&t.arena);
     }

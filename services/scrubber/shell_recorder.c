@@ -1,6 +1,7 @@
 #include "scrubber/shell_recorder.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "base/minmax.h"
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
@@ -52,14 +53,6 @@ struct recorder {
 
 /* ---- querying the nodes */
 
-static void forget_nodes(struct tc_map *known) {
-    struct tc_slice addr;
-    void *node;
-    for (size_t at = 0; tc_map_next(known, &at, &addr, &node);)
-        free(node);
-    tc_map_deinit(known);
-}
-
 /* Rediscover the nodes, and forget those that have left. */
 static void find_nodes(struct recorder *m) {
     struct tc_map remaining = {0};
@@ -74,7 +67,7 @@ static void find_nodes(struct recorder *m) {
         if (node)
             tc_map_put(&remaining, tc_slice_str(m->stores.addrs[i]), node);
     }
-    forget_nodes(&m->known);
+    tc_map_free_all(&m->known);
     m->known = remaining;
 }
 
@@ -263,7 +256,7 @@ static void release_resources(struct recorder *m) {
     archive_tails_free(m->tails);
     objstore_free(m->store);
     stop_token_unref(m->stop_token);
-    forget_nodes(&m->known);
+    tc_map_free_all(&m->known);
     tc_map_deinit(&m->unreachable);
     catalog_stores_deinit(&m->stores);
 }

@@ -1,6 +1,7 @@
 #include "scrubber/shell_records.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "cluster/catalog/reshape.h"
 #include "daemon/worker.h"
 #include "proto/common.pb-c.h"
@@ -8,11 +9,7 @@
 #include "proto/table.pb-c.h"
 
 static void forget_global_tables(struct records *r) {
-    struct tc_slice key;
-    void *name;
-    for (size_t at = 0; tc_map_next(&r->global_tables, &at, &key, &name);)
-        free(name);
-    tc_map_deinit(&r->global_tables);
+    tc_map_free_all(&r->global_tables);
     r->global_tables = (struct tc_map){0};
 }
 

@@ -76,10 +76,6 @@ struct shell {
     uint64_t age_minute, age_ms[2]; /* the greatest iterator age of this minute and the last */
 };
 
-static inline uint64_t shell_now_ms(void) {
-    return posix_mono_ns() / 1000000;
-}
-
 /* ---- shell_threads.c; the first four functions are called without the lock */
 
 void shell_init(struct shell *s, struct daemon *d, struct daemon_archive *archive);

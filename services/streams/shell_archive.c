@@ -2,6 +2,7 @@
  * records are still served while the object store hangs. */
 #include "shell.h"
 
+#include "env/posix/millis.h"
 #include "proto/storage.pb-c.h"
 
 #include <stdio.h>
@@ -18,7 +19,7 @@ static tc_err enter_archive(struct shell_thread *thread) {
     struct shell *s = thread->shell;
     struct shell_archive *a = &s->archive;
     while (2 * a->users >= s->options.workers) {
-        if (shell_now_ms() >= a->used_ms + TURN_MS)
+        if (posix_mono_ms() >= a->used_ms + TURN_MS)
             return TC_EUNAVAILABLE;
         shell_pause(thread, TURN_PAUSE_MS);
     }
@@ -26,7 +27,7 @@ static tc_err enter_archive(struct shell_thread *thread) {
         (!thread->archive && daemon_archive_open(a->access, &thread->archive) != TC_OK))
         return TC_EUNAVAILABLE;
     if (a->users++ == 0)
-        a->used_ms = shell_now_ms();
+        a->used_ms = posix_mono_ms();
     pthread_mutex_unlock(&s->lock);
     return TC_OK;
 }
@@ -34,7 +35,7 @@ static tc_err enter_archive(struct shell_thread *thread) {
 static void leave_archive(struct shell *s) {
     pthread_mutex_lock(&s->lock);
     s->archive.users--;
-    s->archive.used_ms = shell_now_ms();
+    s->archive.used_ms = posix_mono_ms();
 }
 
 static tc_err read_cluster_id(struct stream_task *t, uint64_t *ret_id) {
@@ -85,7 +86,7 @@ tc_err shell_check_archive(struct stream_task *t) {
 
 bool shell_archive_is_down(const struct shell *s) {
     const struct shell_archive *a = &s->archive;
-    return a->unreachable || (a->users > 0 && shell_now_ms() >= a->used_ms + TURN_MS);
+    return a->unreachable || (a->users > 0 && posix_mono_ms() >= a->used_ms + TURN_MS);
 }
 
 /* In the wrong archive, a log would seem to be damaged or to have ended. */
@@ -116,7 +117,7 @@ tc_err shell_load_manifest(void *user, uint64_t group_id, struct archive_manifes
         err = archive_log_load(a->store, a->tails, group_id, ret_manifest);
         *ret_doubtful = a->tails->damaged != 0;
     }
-    a->loaded_ms = shell_now_ms();
+    a->loaded_ms = posix_mono_ms();
     pthread_mutex_unlock(&a->lock);
     leave_archive(thread->shell);
     return err;
@@ -126,7 +127,7 @@ void shell_drop_bundles(struct shell *s) {
     struct shell_archive *a = &s->archive;
     pthread_mutex_unlock(&s->lock);
     pthread_mutex_lock(&a->lock);
-    if (a->tails && (a->tails->damaged != 0 || shell_now_ms() >= a->loaded_ms + BUNDLES_UNUSED_MS))
+    if (a->tails && (a->tails->damaged != 0 || posix_mono_ms() >= a->loaded_ms + BUNDLES_UNUSED_MS))
         archive_tails_clear(a->tails);
     pthread_mutex_unlock(&a->lock);
     pthread_mutex_lock(&s->lock);

@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "base/minmax.h"
 #include "daemon/worker.h"
+#include "env/posix/millis.h"
 #include "proto/bytes.h"
 #include "proto/checksum.h"
 #include "telemetry/tracing/wire.h"
@@ -31,9 +32,9 @@ static tc_err require_archive(struct stream_task *t) {
     const struct shell *s = shell_of(t);
     if (s->archive.ownership == ARCHIVE_OURS || shell_archive_is_down(s))
         return TC_OK;
-    const uint64_t until_ms = shell_now_ms() + NEW_ARCHIVE_MS;
+    const uint64_t until_ms = posix_mono_ms() + NEW_ARCHIVE_MS;
     tc_err err;
-    while ((err = shell_check_archive(t)) == TC_ENOTFOUND && shell_now_ms() < until_ms)
+    while ((err = shell_check_archive(t)) == TC_ENOTFOUND && posix_mono_ms() < until_ms)
         shell_pause(t->user, NEW_ARCHIVE_PAUSE_MS);
     return shell_archive_is_down(s) ? TC_OK : err;
 }
@@ -111,7 +112,7 @@ void shell_serve_queued(void *thread, struct tc_list *link) {
     struct queued_call *c = TC_CONTAINER(link, struct queued_call, link);
     struct tc_buf out = {0};
     pthread_mutex_lock(&s->lock);
-    const bool wanted = !s->stopping && shell_now_ms() < c->deadline_ms;
+    const bool wanted = !s->stopping && posix_mono_ms() < c->deadline_ms;
     tc_err err = wanted ? serve_call(thread, c, &out) : TC_EUNAVAILABLE;
     pthread_mutex_unlock(&s->lock);
     daemon_metric_add(s->metrics.failures_total, err != TC_OK);
@@ -130,7 +131,7 @@ static void queue_call(void *user, struct rpc_call *call, struct tc_slice payloa
                               .payload = payload,
                               .method = method->number,
                               .received_ns = daemon_now_ns(),
-                              .deadline_ms = left_ms ? shell_now_ms() + left_ms : UINT64_MAX};
+                              .deadline_ms = left_ms ? posix_mono_ms() + left_ms : UINT64_MAX};
     if (daemon_pool_submit(&s->workers, &c->link))
         return;
     free(c);

@@ -1,6 +1,7 @@
 /* Access to the storage nodes: the system tables, the replicas' logs and the cluster time. */
 #include "shell.h"
 
+#include "env/posix/millis.h"
 #include "proto/bytes.h"
 
 #include <stdlib.h>
@@ -36,10 +37,10 @@ void shell_open_catalog(struct shell *s) {
 /* A store that has let a request time out gets one at a time, or it would occupy all workers. */
 static bool may_call(struct shell_cluster *c, const char *addr) {
     uint64_t *until_ms = tc_map_get(&c->hung, tc_slice_str(addr));
-    if (until_ms && shell_now_ms() < *until_ms)
+    if (until_ms && posix_mono_ms() < *until_ms)
         return false;
     if (until_ms)
-        *until_ms = shell_now_ms() + READ_LOG_MS;
+        *until_ms = posix_mono_ms() + READ_LOG_MS;
     return true;
 }
 
@@ -55,7 +56,7 @@ static tc_err call_read_log(struct shell_thread *thread, const char *addr,
                             const Tercet__Pb__ReadLogRequest *request, struct tc_buf *ret_reply) {
     struct shell *s = thread->shell;
     struct tc_buf packed = {0};
-    const uint64_t began_ms = shell_now_ms();
+    const uint64_t began_ms = posix_mono_ms();
     if (s->stopping || !may_call(&s->cluster, addr))
         return TC_EUNAVAILABLE;
     pthread_mutex_unlock(&s->lock);
@@ -65,7 +66,7 @@ static tc_err call_read_log(struct shell_thread *thread, const char *addr,
     tc_buf_deinit(&packed);
     pthread_mutex_lock(&s->lock);
     note_call(&s->cluster, addr,
-              ret_reply->len == 0 && shell_now_ms() >= began_ms + READ_LOG_MS / 2);
+              ret_reply->len == 0 && posix_mono_ms() >= began_ms + READ_LOG_MS / 2);
     if (ret_reply->len == 0)
         s->cluster.catalog.store_unreachable = true;
     return err;
@@ -101,7 +102,7 @@ tc_err shell_cluster_ms(void *user, uint64_t *ret_ms) {
     struct shell_thread *thread = user;
     struct shell_cluster *c = &thread->shell->cluster;
     const char *leader = c->catalog.leader;
-    if (leader && (c->time_ms == 0 || shell_now_ms() >= c->time_mono_ms + TIME_FRESH_MS)) {
+    if (leader && (c->time_ms == 0 || posix_mono_ms() >= c->time_mono_ms + TIME_FRESH_MS)) {
         Tercet__Pb__ReadLogRequest request = TERCET__PB__READ_LOG_REQUEST__INIT;
         struct tc_buf packed = {0};
         request.group_id = SYSTEM_GID;
@@ -109,10 +110,10 @@ tc_err shell_cluster_ms(void *user, uint64_t *ret_ms) {
         Tercet__Pb__ReadLogReply *reply =
             tercet__pb__read_log_reply__unpack(NULL, packed.len, packed.data);
         c->time_ms = reply ? reply->now_ms : 0;
-        c->time_mono_ms = shell_now_ms();
+        c->time_mono_ms = posix_mono_ms();
         tercet__pb__read_log_reply__free_unpacked(reply, NULL);
         tc_buf_deinit(&packed);
     }
-    *ret_ms = c->time_ms + shell_now_ms() - c->time_mono_ms;
+    *ret_ms = c->time_ms + posix_mono_ms() - c->time_mono_ms;
     return c->time_ms != 0 ? TC_OK : TC_EUNAVAILABLE;
 }

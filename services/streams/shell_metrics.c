@@ -2,11 +2,12 @@
 #include "shell.h"
 
 #include "base/minmax.h"
+#include "env/posix/millis.h"
 
 #include <inttypes.h>
 
 void shell_note_age(struct shell *s, uint64_t age_ms) {
-    const uint64_t minute = shell_now_ms() / 60000;
+    const uint64_t minute = posix_mono_ms() / 60000;
     if (minute != s->age_minute) {
         s->age_ms[1] = minute == s->age_minute + 1 ? s->age_ms[0] : 0;
         s->age_ms[0] = 0;
@@ -26,7 +27,7 @@ static int64_t read_age_ns(void *shell) {
 
 static struct stream_stats read_stats(struct shell *s) {
     pthread_mutex_lock(&s->lock);
-    const struct stream_stats stats = stream_service_stats(s->service, shell_now_ms());
+    const struct stream_stats stats = stream_service_stats(s->service, posix_mono_ms());
     pthread_mutex_unlock(&s->lock);
     return stats;
 }

@@ -2,10 +2,11 @@
 #include "shell.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "base/minmax.h"
+#include "env/posix/millis.h"
 
 #include <stdio.h>
-#include <time.h>
 
 enum {
     CHECKERS = 2,
@@ -23,7 +24,7 @@ static uint64_t read_wall_ms(void *thread) {
 
 static uint64_t read_mono_ms(void *thread) {
     (void)thread;
-    return shell_now_ms();
+    return posix_mono_ms();
 }
 
 static void wake_checker(void *user) {
@@ -33,9 +34,8 @@ static void wake_checker(void *user) {
 
 void shell_pause(void *user, uint64_t ms) {
     const struct shell_thread *thread = user;
-    const struct timespec pause = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
     pthread_mutex_unlock(&thread->shell->lock);
-    nanosleep(&pause, NULL);
+    posix_sleep_ms(ms);
     pthread_mutex_lock(&thread->shell->lock);
 }
 
@@ -106,7 +106,7 @@ static void run_checker(void *user) {
         struct stream_task t = shell_task(thread);
         uint64_t next_ms = 0;
         shell_task_end(&t, stream_maintain(&t, &next_ms));
-        next_ms = min_u64(next_ms, shell_now_ms() + s->options.check_interval_ms);
+        next_ms = min_u64(next_ms, posix_mono_ms() + s->options.check_interval_ms);
         if (!s->stopping)
             (void)daemon_cond_wait(&s->check_due, &s->lock, next_ms);
     }
@@ -118,7 +118,7 @@ static tc_err discover(struct shell *s, struct stream_task *t) {
     TC_TRY(stream_discover(t));
     shell_drop_bundles(s);
     tc_err err = shell_check_archive(t);
-    if (stream_service_stats(s->service, shell_now_ms()).streams > 0)
+    if (stream_service_stats(s->service, posix_mono_ms()).streams > 0)
         return err;
     catalog_shared_disconnect(&s->cluster.catalog);
     return err == TC_ENOTFOUND ? TC_OK : err;
@@ -131,9 +131,9 @@ static void run_discovery(void *user) {
     do {
         pthread_mutex_lock(&s->lock);
         struct stream_task t = shell_task(thread);
-        first_try_ms = first_try_ms ? first_try_ms : shell_now_ms();
+        first_try_ms = first_try_ms ? first_try_ms : posix_mono_ms();
         const bool ok = discover(s, &t) == TC_OK;
-        const uint64_t failing_ms = shell_now_ms() - first_try_ms;
+        const uint64_t failing_ms = posix_mono_ms() - first_try_ms;
         if (ok || s->not_ready[0] || failing_ms >= UNREACHABLE_MS)
             (void)snprintf(s->not_ready, sizeof s->not_ready, "%s", ok ? "" : t.problem);
         first_try_ms = ok ? 0 : first_try_ms;
@@ -212,11 +212,7 @@ void shell_stop(struct shell *s) {
 }
 
 void shell_deinit(struct shell *s) {
-    struct tc_slice addr;
-    void *until_ms;
-    for (size_t at = 0; tc_map_next(&s->cluster.hung, &at, &addr, &until_ms);)
-        free(until_ms);
-    tc_map_deinit(&s->cluster.hung);
+    tc_map_free_all(&s->cluster.hung);
     free(s->threads);
     tc_map_deinit(&s->cluster.addresses);
     archive_tails_free(s->archive.tails);

@@ -1,5 +1,7 @@
 #include "shell_checkpoints.h"
 
+#include "env/posix/millis.h"
+
 static tc_err scan_pages(struct api_session *api, struct tc_buf *rows, size_t *skipped) {
     struct tc_slice after = TC_SLICE_EMPTY;
     do {
@@ -17,7 +19,7 @@ tc_err checkpoints_scan(struct api_session *api, struct trigger_watch *watch) {
     size_t skipped = 0;
     tc_err err = scan_pages(api, &rows, &skipped);
     if (err == TC_OK || err == TC_ENOTFOUND)
-        trigger_watch_rows(watch, &rows, context_now_ms());
+        trigger_watch_rows(watch, &rows, posix_mono_ms());
     if (skipped > 0)
         DAEMON_ERROR(api->context->log,
                      "the checkpoint table has malformed items; delete them: table=%s count=%zu",

@@ -29,10 +29,6 @@ struct context {
     struct access_key key;
 };
 
-static inline uint64_t context_now_ms(void) {
-    return posix_mono_ns() / 1000000;
-}
-
 /* Never returns 0. */
 static inline uint64_t context_random(void) {
     uint64_t value = 0;

@@ -1,6 +1,7 @@
 #include "shell_job.h"
 
 #include "base/alloc.h"
+#include "env/posix/millis.h"
 
 /* Requests in flight for one trigger. */
 enum {
@@ -31,7 +32,7 @@ struct job *job_new(struct job_pool *pool, const struct trigger_shard *shard) {
                                                .poll_ms = c->options.shard_poll_ms};
     struct job *j = tc_calloc(1, sizeof *j);
     j->pool = pool;
-    trigger_task_init(&j->task, &config, context_random(), shard, context_now_ms());
+    trigger_task_init(&j->task, &config, context_random(), shard, posix_mono_ms());
     trigger_stream_arn(c->options.region, shard->key.table, shard->key.capture_id, j->arn);
     return j;
 }
@@ -162,8 +163,8 @@ static void start_kinesis(struct job *j, struct trigger_batch batch) {
     struct sink_outcome failure = {.records.cause = TRIGGER_CAUSE_RECEIVER,
                                    .problem = {"the provider of the role's key is too slow"}};
     if (uses_role &&
-        (!sink_get_role_key(&key, &failure.problem) || context_now_ms() >= j->task.ends_ms)) {
-        finish_delivery(j, failure, context_now_ms());
+        (!sink_get_role_key(&key, &failure.problem) || posix_mono_ms() >= j->task.ends_ms)) {
+        finish_delivery(j, failure, posix_mono_ms());
     } else {
         trigger_put_kinesis(&j->send.body, batch, &format);
         sink_start_kinesis(&p->http, &j->send, p->definition, trigger_kinesis_arn(p->name).region,

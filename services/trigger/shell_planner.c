@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "base/period.h"
 #include "core/json/json.h"
+#include "env/posix/millis.h"
 #include "shell_checkpoints.h"
 #include "shell_runner.h"
 #include "shell_sources.h"
@@ -171,7 +172,7 @@ static void run_round(struct planner *p) {
     p->has_heartbeat = false;
     for (struct entry *e = p->entries; e; e = e->next)
         if (e->failing_since_ms == 0)
-            e->failing_since_ms = context_now_ms();
+            e->failing_since_ms = posix_mono_ms();
     if (!was_idle) {
         TC_IGNORE(api_load_key(p->context)); /* it is logged, and the old key may still work */
         err = checkpoints_scan(&p->api, &p->watch);
@@ -200,7 +201,7 @@ static void publish_state(struct planner *p) {
     for (const struct entry *e = p->entries; e; e = e->next) {
         struct runner_state s = e->runner ? runner_state(e->runner) : (struct runner_state){0};
         if (e->failing_since_ms)
-            s.age_ms = max_u64(s.age_ms, context_now_ms() - e->failing_since_ms);
+            s.age_ms = max_u64(s.age_ms, posix_mono_ms() - e->failing_since_ms);
         daemon_metric_set_in(m->iterator_age_seconds, e->name, NULL, (int64_t)s.age_ms * 1000000);
         daemon_metric_set_in(m->shards, e->name, NULL, (int64_t)s.leases);
         /* An alert sees the first increase of a counter only if the series existed before. */
@@ -224,10 +225,10 @@ static void publish_state(struct planner *p) {
 static void wait_for_round(struct planner *p, uint64_t last_round_ms) {
     const uint64_t period_ms =
         is_idle(p) ? ROUND_MS : min_u64(ROUND_MS, p->context->options.shard_lease_ms / 3);
-    const uint64_t early_ms = context_now_ms() + max_u64(ROUND_GAP_MS, last_round_ms);
+    const uint64_t early_ms = posix_mono_ms() + max_u64(ROUND_GAP_MS, last_round_ms);
     uint64_t due_ms = period_next_ns(posix_mono_ns(), period_ms) / 1000000;
     while (!p->api.stopping) {
-        const uint64_t now_ms = context_now_ms();
+        const uint64_t now_ms = posix_mono_ms();
         if (atomic_exchange(&p->round_requested, false))
             due_ms = min_u64(due_ms, early_ms);
         if (now_ms >= due_ms)
@@ -240,10 +241,10 @@ static void *run(void *user) {
     struct planner *p = user;
     pthread_setname_np(pthread_self(), "planner");
     while (!p->api.stopping) {
-        const uint64_t began_ms = context_now_ms();
+        const uint64_t began_ms = posix_mono_ms();
         run_round(p);
         publish_state(p);
-        wait_for_round(p, context_now_ms() - began_ms);
+        wait_for_round(p, posix_mono_ms() - began_ms);
     }
     return NULL;
 }

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/minmax.h"
 #include "base/sort.h"
+#include "env/posix/millis.h"
 #include "proto/bytes.h"
 #include "shell_job.h"
 
@@ -49,7 +50,7 @@ static void apply_plan(struct runner *r, const struct tc_buf *plan) {
             unserved |= r->unserved_since_ms != 0;
         }
     if (!unserved || r->unserved_since_ms == 0)
-        r->unserved_since_ms = unserved ? context_now_ms() : 0;
+        r->unserved_since_ms = unserved ? posix_mono_ms() : 0;
 }
 
 static void take_plan(struct runner *r) {
@@ -71,7 +72,7 @@ static void remove_job(struct runner *r, size_t index) {
 
 /* Advance every job, in the order of how long it has waited. Returns when to do so again. */
 static uint64_t advance_jobs(struct runner *r) {
-    struct trigger_conditions c = {.now_ms = context_now_ms(), .wall_ms = posix_wall_ms()};
+    struct trigger_conditions c = {.now_ms = posix_mono_ms(), .wall_ms = posix_wall_ms()};
     struct runner_state state = {.age_ms =
                                      r->unserved_since_ms ? c.now_ms - r->unserved_since_ms : 0};
     uint64_t due_ms = c.now_ms + WAIT_MS_MAX;
@@ -83,7 +84,7 @@ static uint64_t advance_jobs(struct runner *r) {
                 r->replan(r->user);
             remove_job(r, i);
             job_free(j);
-            due_ms = c.now_ms = context_now_ms(); /* others may wait for what it has freed */
+            due_ms = c.now_ms = posix_mono_ms(); /* others may wait for what it has freed */
             continue;
         }
         due_ms = min_u64(due_ms, trigger_task_due_ms(&j->task, c.now_ms));
@@ -104,11 +105,11 @@ static uint64_t advance_jobs(struct runner *r) {
 
 static void run_once(struct runner *r, uint64_t deadline_ms) {
     kafka_poll(&r->pool.kafka);
-    const uint64_t now_ms = context_now_ms();
+    const uint64_t now_ms = posix_mono_ms();
     for (size_t i = 0; i < r->job_count; i++)
         job_collect(r->jobs[i], now_ms);
     uint64_t due_ms = min_u64(advance_jobs(r), deadline_ms);
-    http_poll(&r->pool.http, due_ms - min_u64(due_ms, context_now_ms()));
+    http_poll(&r->pool.http, due_ms - min_u64(due_ms, posix_mono_ms()));
 }
 
 static void *run(void *user) {
@@ -119,8 +120,8 @@ static void *run(void *user) {
         run_once(r, UINT64_MAX);
     }
     apply_plan(r, &(struct tc_buf){0});
-    const uint64_t deadline_ms = context_now_ms() + STOP_GRACE_MS;
-    while (r->job_count > 0 && context_now_ms() < deadline_ms)
+    const uint64_t deadline_ms = posix_mono_ms() + STOP_GRACE_MS;
+    while (r->job_count > 0 && posix_mono_ms() < deadline_ms)
         run_once(r, deadline_ms);
     while (r->job_count > 0)
         job_free(r->jobs[--r->job_count]);

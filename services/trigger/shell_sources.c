@@ -1,6 +1,7 @@
 #include "shell_sources.h"
 
 #include "base/sort.h"
+#include "env/posix/millis.h"
 #include "iam/admin/admin.h"
 #include "proto/arena.h"
 #include "schema/capture.h"
@@ -113,13 +114,13 @@ bool sources_decrypt(struct sources *s, const struct source_trigger *t) {
     if (d == NULL || d->encrypted_secrets.len == 0 ||
         (s->ring && trigger_secrets_decrypt(d, s->ring, &s->arena) == TC_OK))
         return true;
-    if (context_now_ms() < s->ring_retry_ms)
+    if (posix_mono_ms() < s->ring_retry_ms)
         return false;
     tc_err err = reload_ring(s, &why);
     if (err == TC_OK)
         err = trigger_secrets_decrypt(d, s->ring, &s->arena);
     if (err != TC_OK) {
-        s->ring_retry_ms = context_now_ms() + RING_RETRY_MS;
+        s->ring_retry_ms = posix_mono_ms() + RING_RETRY_MS;
         DAEMON_ERROR(s->api->context->log,
                      "cannot decrypt the secrets of a trigger; check --root-key and the key "
                      "service: trigger=%s err=%s why=\"%.*s\"",

@@ -1,6 +1,7 @@
 #include "cluster/catalog/stores.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
@@ -112,11 +113,7 @@ void catalog_stores_init(struct catalog_stores *s, struct rpc *rpc, const char *
 }
 
 void catalog_stores_deinit(struct catalog_stores *s) {
-    struct tc_slice key;
-    void *string;
-    for (size_t at = 0; tc_map_next(&s->strings, &at, &key, &string);)
-        free(string);
-    tc_map_deinit(&s->strings);
+    tc_map_free_all(&s->strings);
     free(s->seed_ids);
     free(s->at);
     free((void *)s->addrs);

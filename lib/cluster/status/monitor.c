@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 #include "base/minmax.h"
-#include "cluster/admin/clock.h"
+#include "env/posix/millis.h"
 
 enum {
     PERIOD_MIN_MS = 15000,
@@ -46,7 +46,7 @@ static void check_listing(struct roster *roster, struct status *s) {
 void monitor_update(struct monitor *m) {
     struct status s = {.is_local = m->is_local, .is_console = true};
     uint64_t hash = ping_all(m->roster, &s);
-    if (hash == m->responses_hash && admin_now_ms() < m->expires_ms) {
+    if (hash == m->responses_hash && posix_mono_ms() < m->expires_ms) {
         status_deinit(&s);
         return;
     }
@@ -58,5 +58,5 @@ void monitor_update(struct monitor *m) {
     m->status = s;
     m->summary = status_summarize(&m->status);
     m->responses_hash = hash;
-    m->expires_ms = admin_now_ms() + period_ms / (status_problem_count(&s) ? PROBLEM_SPEEDUP : 1);
+    m->expires_ms = posix_mono_ms() + period_ms / (status_problem_count(&s) ? PROBLEM_SPEEDUP : 1);
 }

@@ -3,10 +3,10 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/minmax.h"
-#include "cluster/admin/clock.h"
 #include "cluster/catalog/fan.h"
 #include "cluster/catalog/stores.h"
 #include "cluster/status/status.h"
+#include "env/posix/millis.h"
 #include "proto/arena.h"
 
 #include <pthread.h>
@@ -86,7 +86,7 @@ static void lock_lists(struct roster *r) {
     pthread_mutex_lock(&r->lock);
     while (r->is_refreshing && r->refreshed_ms == 0)
         pthread_cond_wait(&r->refreshed, &r->lock);
-    if (r->is_refreshing || (r->refreshed_ms && admin_now_ms() < r->refreshed_ms + REFRESH_MS))
+    if (r->is_refreshing || (r->refreshed_ms && posix_mono_ms() < r->refreshed_ms + REFRESH_MS))
         return;
     r->is_refreshing = true;
     pthread_mutex_unlock(&r->lock);
@@ -99,7 +99,7 @@ static void lock_lists(struct roster *r) {
     }
     lists_deinit(&r->lists);
     r->lists = fresh;
-    r->refreshed_ms = admin_now_ms();
+    r->refreshed_ms = posix_mono_ms();
     r->is_refreshing = false;
     pthread_cond_broadcast(&r->refreshed);
 }

@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "engine/archive/pack.h"
 
 #define MANIFEST_MAGIC 0x314e414d43524554u
@@ -63,9 +64,9 @@ static void encode_manifest(const struct archive_manifest *m, uint32_t format,
     }
     for (unsigned list = 0; list < ARCHIVE_LISTS && format == VERSION_SEALED; list++)
         tc_buf_append_u32(out, (uint32_t)runs[list].count);
-    archive__append_lenbytes(out, tc_buf_slice(&m->table));
-    archive__append_lenbytes(out, tc_buf_slice(&m->start));
-    archive__append_lenbytes(out, tc_buf_slice(&m->end));
+    tc_buf_append_lenbytes(out, tc_buf_slice(&m->table));
+    tc_buf_append_lenbytes(out, tc_buf_slice(&m->start));
+    tc_buf_append_lenbytes(out, tc_buf_slice(&m->end));
     for (unsigned list = 0; list < ARCHIVE_LISTS; list++)
         encode_runs(&runs[list], out);
     for (unsigned list = 0; list < ARCHIVE_LISTS; list++)

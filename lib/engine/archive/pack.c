@@ -65,11 +65,6 @@ tc_err archive__read_packed(struct tc_reader *r, uint64_t bytes_max, struct tc_b
     return archive__unpack(codec, stored, plain_bytes, scratch, ret_plain);
 }
 
-void archive__append_lenbytes(struct tc_buf *out, struct tc_slice s) {
-    tc_buf_append_varint(out, s.len);
-    tc_buf_append_slice(out, s);
-}
-
 void archive__set_u32(struct tc_buf *out, size_t at, uint32_t v) {
     for (size_t i = 0; i < 4; i++)
         out->data[at + i] = (uint8_t)(v >> (8 * i));

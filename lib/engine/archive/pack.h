@@ -45,7 +45,6 @@ void archive__append_packed(struct tc_buf *out, struct tc_slice plain, bool comp
 TC_MUST_USE tc_err archive__read_packed(struct tc_reader *r, uint64_t bytes_max,
                                         struct tc_buf *scratch, struct tc_slice *ret_plain);
 
-void archive__append_lenbytes(struct tc_buf *out, struct tc_slice s);
 void archive__set_u32(struct tc_buf *out, size_t at, uint32_t v);
 /* Append the footer, which covers the bytes that start at offset `from`. Its layout is u32
  * CRC32C, u32 magic, u64 length. */

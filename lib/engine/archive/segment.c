@@ -1,6 +1,7 @@
 #include "engine/archive/segment.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/crc32c.h"
 #include "core/paxos/paxos.h"
 #include "engine/archive/pack.h"
@@ -111,9 +112,9 @@ tc_err archive_segment_encode(const struct archive_segment *s, bool compress, st
     tc_buf_append_u64(out, s->entries.len);
     tc_buf_append_u64(out, stored.len);
     TC_ASSERT(out->len - from == HEADER_FIXED_BYTES);
-    archive__append_lenbytes(out, s->table);
-    archive__append_lenbytes(out, s->start);
-    archive__append_lenbytes(out, s->end);
+    tc_buf_append_lenbytes(out, s->table);
+    tc_buf_append_lenbytes(out, s->start);
+    tc_buf_append_lenbytes(out, s->end);
     archive__set_u32(out, from + 12, (uint32_t)(out->len - from + 4));
     tc_buf_append_u32(out, tc_crc32c(0, out->data + from, out->len - from));
     tc_buf_append_slice(out, stored);

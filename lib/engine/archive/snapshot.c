@@ -1,6 +1,7 @@
 #include "engine/archive/snapshot.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "engine/archive/pack.h"
 
 #include <stdio.h>
@@ -18,8 +19,8 @@ static const struct archive__frame PART_FRAME = {PART_MAGIC, VERSION, PART_FOOTE
 static const struct archive__frame INDEX_FRAME = {INDEX_MAGIC, VERSION, INDEX_FOOTER};
 
 void archive_item_encode(struct tc_slice key, struct tc_slice item, struct tc_buf *items) {
-    archive__append_lenbytes(items, key);
-    archive__append_lenbytes(items, item);
+    tc_buf_append_lenbytes(items, key);
+    tc_buf_append_lenbytes(items, item);
 }
 
 bool archive_item_next(struct tc_slice *items, struct tc_slice *ret_key,
@@ -84,7 +85,7 @@ tc_err archive_part_decode(struct tc_slice object, struct tc_buf *scratch,
 }
 
 void archive_part_ref_encode(const struct archive_part_ref *p, struct tc_buf *parts) {
-    archive__append_lenbytes(parts, p->first_key);
+    tc_buf_append_lenbytes(parts, p->first_key);
     tc_buf_append_u64(parts, p->item_count);
     tc_buf_append_u64(parts, p->bytes);
     tc_buf_append_u32(parts, p->crc);
@@ -135,8 +136,8 @@ tc_err archive_snapshot_encode(const struct archive_snapshot *s, struct tc_buf *
     const uint64_t words[] = {s->group_id, s->table_id, s->index,     s->ballot,
                               s->chain,    s->wall_ms,  s->item_count};
     archive__append_words(out, words, sizeof words / sizeof *words);
-    archive__append_lenbytes(out, s->config);
-    archive__append_lenbytes(out, s->sums);
+    tc_buf_append_lenbytes(out, s->config);
+    tc_buf_append_lenbytes(out, s->sums);
     tc_buf_append_slice(out, s->parts);
     archive__end_frame(out, &INDEX_FRAME, from);
     return TC_OK;

@@ -2,7 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/backoff.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "http/sigv4/sigv4.h"
 
 #include <stdio.h>
@@ -25,10 +25,6 @@ struct client {
 };
 
 /* ---- one request */
-
-static uint64_t now_ms(void) {
-    return posix_mono_ns() / 1000000;
-}
 
 static bool may_send(const struct client_call *call) {
     return !call->at_most_once || call->attempts_not_rejected == 0;
@@ -90,7 +86,7 @@ static bool is_retryable(const struct client_call *call, tc_err err) {
 }
 
 static void delay_call(struct client *c, struct client_call *call, uint64_t delay_ms) {
-    call->due_ms = now_ms() + delay_ms;
+    call->due_ms = posix_mono_ms() + delay_ms;
     call->next = c->waiting;
     c->waiting = call;
 }
@@ -103,7 +99,8 @@ static void finish_call(void *user) {
     const uint64_t patience = call->patience_ms ? call->patience_ms : CLIENT_PATIENCE_MS;
     if (call->status / 100 == 4)
         call->attempts_not_rejected--;
-    if (may_send(call) && is_retryable(call, result->err) && now_ms() - call->began_ms < patience) {
+    if (may_send(call) && is_retryable(call, result->err) &&
+        posix_mono_ms() - call->began_ms < patience) {
         const uint64_t bound_ms = tc_backoff(BACKOFF_MS, call->tries++, BACKOFF_MS_MAX);
         delay_call(c, call, 1 + tc_prng_below(&c->prng, bound_ms));
         return;
@@ -118,7 +115,7 @@ static void finish_call(void *user) {
 /* ---- concurrent requests */
 
 void client_send(struct client *c, struct client_call *call, uint64_t delay_ms) {
-    call->began_ms = now_ms();
+    call->began_ms = posix_mono_ms();
     call->tries = call->attempts_not_rejected = 0;
     if (delay_ms > 0)
         delay_call(c, call, delay_ms);
@@ -128,7 +125,7 @@ void client_send(struct client *c, struct client_call *call, uint64_t delay_ms) 
 
 /* Start the calls that are due. Returns wait_ms, or less if another call is due sooner. */
 static int start_waiting(struct client *c, int wait_ms) {
-    const uint64_t now = now_ms();
+    const uint64_t now = posix_mono_ms();
     for (struct client_call **at = &c->waiting; *at;) {
         struct client_call *call = *at;
         if (call->due_ms <= now) {
@@ -166,7 +163,7 @@ struct client *client_new(const struct client_target *t, uint32_t connections) {
     *c = (struct client){.target = *t,
                          .signer = sigv4_new(),
                          .driver = http_driver_new(connections),
-                         .prng = tc_prng(now_ms())};
+                         .prng = tc_prng(posix_mono_ms())};
     return c;
 }
 

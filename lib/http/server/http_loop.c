@@ -1,6 +1,6 @@
 #include "base/alloc.h"
 #include "base/assert.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "http/server/http_peer.h"
 #include "http/server/http_private.h"
 
@@ -19,14 +19,10 @@ enum {
     FEW_REQUESTS_MAX = 2,
 };
 
-uint64_t http__clock_ms(void) {
-    return posix_mono_ns() / 1000000;
-}
-
 tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned index) {
     l->server = s;
     l->index = index;
-    l->now_ms = http__clock_ms();
+    l->now_ms = posix_mono_ms();
     l->date_s = -1;
     tc_list_init(&l->conns);
     tc_list_init(&l->dirty);
@@ -106,7 +102,7 @@ static bool respond_for_loop(struct http_loop *l, struct http_request *r) {
         atomic_load_explicit(&l->in_flight_count, memory_order_relaxed) > FEW_REQUESTS_MAX ||
         pthread_mutex_trylock(&l->turn_lock) != 0)
         return false;
-    l->now_ms = http__clock_ms();
+    l->now_ms = posix_mono_ms();
     complete_request(r);
     http__conn_try_send(r->conn);
     if (!tc_list_empty(&l->dirty))
@@ -267,7 +263,7 @@ void *http__loop_main(void *arg) {
         int count = epoll_wait(l->epoll_fd, events, EVENTS_MAX, wait_ms);
         (void)pthread_mutex_lock(&l->turn_lock);
         bool accept_ready = false;
-        l->now_ms = http__clock_ms();
+        l->now_ms = posix_mono_ms();
         for (int i = 0; i < count; i++) {
             if (events[i].data.ptr == l->server)
                 accept_ready = true;

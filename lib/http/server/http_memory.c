@@ -1,5 +1,6 @@
 /* The limits on response memory, of one connection and of the server. See http_server.h. */
 #include "base/assert.h"
+#include "env/posix/millis.h"
 #include "http/server/http_private.h"
 
 #include <sys/socket.h>
@@ -19,7 +20,7 @@ bool http_response_reserve(struct http_request *r, size_t len) {
     atomic_fetch_sub(&r->reserved_bytes, len);
     atomic_fetch_sub(&s->response_bytes, len);
     atomic_fetch_add(&s->shed_count, 1);
-    atomic_store(&s->short_until_ms, http__clock_ms() + HTTP__SHORTAGE_MS);
+    atomic_store(&s->short_until_ms, posix_mono_ms() + HTTP__SHORTAGE_MS);
     return false;
 }
 

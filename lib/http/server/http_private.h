@@ -186,7 +186,6 @@ void http__io_finish(struct http_conn *c);
 TC_MUST_USE tc_err http__tls_new(const char *cert_file, const char *key_file, SSL_CTX **ret_tls);
 
 /* http_loop.c */
-uint64_t http__clock_ms(void);
 void *http__loop_main(void *arg);
 TC_MUST_USE tc_err http__loop_init(struct http_loop *l, struct http_server *s, unsigned index);
 void http__loop_deinit(struct http_loop *l);

@@ -7,6 +7,7 @@
  * decided after the restore point and is left out completely. Other tables with point-in-time
  * recovery are searched for such a lock too, so that tables restored to one point agree. */
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "restore/history/history_private.h"
 
 enum {
@@ -40,16 +41,6 @@ static void track_lock(struct search *s, struct tc_slice key, struct open_lock l
     struct open_lock *copy = tc_malloc(sizeof *copy);
     *copy = lock;
     free(tc_map_put(&s->open, key, copy));
-}
-
-static void free_values(struct tc_map *map) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(map, &at, &key, &value))
-        free(value);
-    tc_map_deinit(map);
-    *map = (struct tc_map){0};
 }
 
 static void begin_search(struct search *s, const struct tc_map *locks) {
@@ -149,7 +140,7 @@ static void discard_abandoned(struct search *s) {
         if (!t->primary_deleted || t->committed)
             return;
     }
-    free_values(&s->open);
+    tc_map_free_all(&s->open);
 }
 
 /* Search another table for late locks of the same transactions. A table that cannot be restored to
@@ -169,7 +160,7 @@ static tc_err search_other(const struct restore_history *p, const Tercet__Pb__Ta
         err = lineage_follow(m, until_ms, handle_write, s, &complete_ms, ret_why);
     lineage_free(m);
     *ret_open |= err == TC_OK && s->open.count > 0 && complete_ms == until_ms;
-    free_values(&s->open);
+    tc_map_free_all(&s->open);
     if (!restore_history_is_damage(err))
         return err;
     tc_buf_clear(ret_why);
@@ -204,8 +195,8 @@ static tc_err search_until(const struct restore_history *p, uint64_t table_id, s
         err = search_others(p, table_id, &s, until_ms, ret_why);
     if (err == TC_OK)
         leave_out_late(&s, locks);
-    free_values(&s.open);
-    free_values(&s.transactions);
+    tc_map_free_all(&s.open);
+    tc_map_free_all(&s.transactions);
     return err;
 }
 

@@ -1,6 +1,7 @@
 #include "restore/plan/pins.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "objstore/walk.h"
@@ -21,16 +22,6 @@ struct pins__plan {
     } pins[];
 };
 
-static void free_plans(struct tc_map *plans) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(plans, &at, &key, &value))
-        free(value);
-    tc_map_deinit(plans);
-    *plans = (struct tc_map){0};
-}
-
 static void free_groups(struct tc_map *groups) {
     size_t at = 0;
     struct tc_slice key;
@@ -44,7 +35,7 @@ static void free_groups(struct tc_map *groups) {
 }
 
 void pins_deinit(struct pins *p) {
-    free_plans(&p->plans);
+    tc_map_free_all(&p->plans);
     free_groups(&p->groups);
 }
 
@@ -106,7 +97,7 @@ tc_err pins_refresh(struct pins *p, struct objstore *store) {
         at += strlen(key) + 1;
         err = add_plan(p, store, &known, key);
     }
-    free_plans(&known);
+    tc_map_free_all(&known);
     tc_buf_deinit(&keys);
     return err;
 }

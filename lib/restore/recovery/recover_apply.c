@@ -1,7 +1,7 @@
 #include "restore/recovery/recover_apply.h"
 
-#include "cluster/admin/clock.h"
 #include "engine/system/system.h"
+#include "env/posix/millis.h"
 #include "restore/recovery/recover_pending.h"
 #include "restore/recovery/reporter.h"
 
@@ -51,10 +51,10 @@ static enum outcome advance_group(struct recovery *r, struct recover_group *g) {
 /* Recover groups [from, to) of the plan, until each has recovered or failed, or progress stops.
  * Returns the number that recovered. */
 static size_t recover_range(struct recovery *r, size_t from, size_t to) {
-    uint64_t since_ms = admin_now_ms();
+    uint64_t since_ms = posix_mono_ms();
     size_t done = 0, pending = to - from;
     enum outcome *all = calloc(pending + 1, sizeof *all);
-    while (all && pending > 0 && admin_now_ms() < since_ms + PATIENCE_MS) {
+    while (all && pending > 0 && posix_mono_ms() < since_ms + PATIENCE_MS) {
         size_t before = done;
         for (size_t i = 0; i < to - from; i++) {
             if (all[i] != PENDING)
@@ -64,12 +64,12 @@ static size_t recover_range(struct recovery *r, size_t from, size_t to) {
             done += all[i] == RECOVERED;
         }
         if (done > before) {
-            since_ms = admin_now_ms();
+            since_ms = posix_mono_ms();
             recovery_note(r->options.reporter, "%zu of %zu groups recovered", from + done,
                           r->plan.count);
         }
         if (pending > 0)
-            admin_sleep_ms(ROUND_MS);
+            posix_sleep_ms(ROUND_MS);
     }
     free(all);
     return done;
@@ -106,14 +106,14 @@ static void add_recovered(const struct recover_plan *p, struct tc_buf *recovered
  * false if any is left. */
 static bool recover_children(struct recovery *r) {
     struct tc_buf recovered = {0};
-    uint64_t since_ms = admin_now_ms();
+    uint64_t since_ms = posix_mono_ms();
     bool responds = true;
     r->options.checked = true;
-    while (responds && r->plan.count > 0 && admin_now_ms() < since_ms + PATIENCE_MS) {
+    while (responds && r->plan.count > 0 && posix_mono_ms() < since_ms + PATIENCE_MS) {
         add_recovered(&r->plan, &recovered);
         recover_plan_free(&r->plan);
         groups_free(&r->groups);
-        admin_sleep_ms(ROUND_MS);
+        posix_sleep_ms(ROUND_MS);
         responds = cluster_request_reports(r->cluster) > 0;
         groups_of(r->cluster, &r->groups);
         recover_keep_children(r->cluster, &recovered, &r->groups);
@@ -122,7 +122,7 @@ static bool recover_children(struct recovery *r) {
         if (possible > 0)
             r->on_children(r);
         if (recover_range(r, 0, possible) > 0)
-            since_ms = admin_now_ms();
+            since_ms = posix_mono_ms();
     }
     tc_buf_deinit(&recovered);
     report_failures(r);

@@ -1,6 +1,6 @@
 /* Raises the counter of table and group ids in a running cluster (lost_ids.h). */
-#include "cluster/admin/clock.h"
 #include "cluster/admin/records.h"
+#include "env/posix/millis.h"
 #include "restore/recovery/lost_ids.h"
 #include "restore/recovery/recover_plan.h"
 #include "restore/recovery/reporter.h"
@@ -27,7 +27,7 @@ static tc_err raise_counter(struct records *r, uint64_t *ret_next_id) {
 
 uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
                           const struct recovery_reporter *reporter) {
-    uint64_t until_ms = admin_now_ms() + RAISE_PATIENCE_MS, next_id = 0;
+    uint64_t until_ms = posix_mono_ms() + RAISE_PATIENCE_MS, next_id = 0;
     tc_err err;
     do {
         struct records r;
@@ -37,8 +37,8 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
         records_close(&r);
         if (err == TC_OK)
             return next_id;
-        admin_sleep_ms(RAISE_PAUSE_MS);
-    } while (admin_now_ms() < until_ms);
+        posix_sleep_ms(RAISE_PAUSE_MS);
+    } while (posix_mono_ms() < until_ms);
     recovery_error(reporter,
                    "could not advance the counter that assigns new ids (%s). Once the system "
                    "group has a leader, run `tercet recover --skip-ids` before creating any table",

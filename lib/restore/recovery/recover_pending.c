@@ -2,10 +2,9 @@
 
 #include "base/minmax.h"
 #include "base/reader.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/records.h"
 #include "core/cluster/format_levels.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 
 #define NAME TC_SLICE_LIT("transactions")
 
@@ -59,14 +58,14 @@ static tc_err delete_record(struct catalog *catalog, struct tc_arena *arena,
 
 static tc_err retry(struct cluster *c, operation *run, struct recover_pending *p,
                     uint64_t patience_ms) {
-    const uint64_t until_ms = admin_now_ms() + patience_ms;
+    const uint64_t until_ms = posix_mono_ms() + patience_ms;
     struct catalog catalog;
     struct tc_arena arena;
     tc_err err;
     TC_TRY(catalog_init(&catalog, c->rpc, c->storage, c->storage_count));
     tc_arena_init(&arena, RECORDS_ARENA_BYTES_MAX);
-    while ((err = run(&catalog, &arena, p)) != TC_OK && admin_now_ms() < until_ms)
-        admin_sleep_ms(PAUSE_MS);
+    while ((err = run(&catalog, &arena, p)) != TC_OK && posix_mono_ms() < until_ms)
+        posix_sleep_ms(PAUSE_MS);
     tc_arena_deinit(&arena);
     catalog_deinit(&catalog);
     return err;

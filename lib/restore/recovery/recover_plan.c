@@ -3,10 +3,10 @@
 #include "base/encode.h"
 #include "base/hash.h"
 #include "base/minmax.h"
-#include "cluster/admin/clock.h"
 #include "engine/store/lost_quorum_text.h"
 #include "engine/store/state_text.h"
 #include "engine/system/system.h"
+#include "env/posix/millis.h"
 #include "proto/bytes.h"
 #include "restore/recovery/reporter.h"
 
@@ -258,10 +258,10 @@ static void refresh_reply(struct cluster *c, struct recover_group *g) {
 }
 
 static void wait_for_archive(struct cluster *c, struct recover_plan *p) {
-    uint64_t until_ms = admin_now_ms() + ARCHIVE_PATIENCE_MS;
-    for (bool waits = true; waits && admin_now_ms() < until_ms;) {
+    uint64_t until_ms = posix_mono_ms() + ARCHIVE_PATIENCE_MS;
+    for (bool waits = true; waits && posix_mono_ms() < until_ms;) {
         waits = false;
-        admin_sleep_ms(ARCHIVE_PAUSE_MS);
+        posix_sleep_ms(ARCHIVE_PAUSE_MS);
         for (size_t i = 0; i < p->count; i++) {
             if (waits_for_archive(&p->at[i]))
                 refresh_reply(c, &p->at[i]);

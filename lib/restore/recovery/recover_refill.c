@@ -1,7 +1,7 @@
 /* Marks the replicas of global tables for a fill, in a running cluster (refill.h). */
 #include "base/minmax.h"
-#include "cluster/admin/clock.h"
 #include "cluster/admin/records.h"
+#include "env/posix/millis.h"
 #include "proto/arena.h"
 #include "restore/recovery/offline_node.h"
 #include "restore/recovery/recover_plan.h"
@@ -45,7 +45,7 @@ static tc_err mark_table(struct marking *m, struct catalog *catalog,
                                          proto_arena_pack(arena, &d->base)};
     TC_TRY(catalog_write(catalog, &marked, old->version));
     refill_report(m->reporter, d->name);
-    m->until_ms = admin_now_ms() + MARK_PATIENCE_MS;
+    m->until_ms = posix_mono_ms() + MARK_PATIENCE_MS;
     m->count++;
     return TC_OK;
 }
@@ -67,10 +67,10 @@ bool recover_refill(struct cluster *c, const struct groups *g, const struct reco
     struct marking m = {.plan = plan,
                         .reporter = reporter,
                         .incarnation = offline_node_random(NULL) | 1,
-                        .until_ms = admin_now_ms() + MARK_PATIENCE_MS};
+                        .until_ms = posix_mono_ms() + MARK_PATIENCE_MS};
     tc_err err;
-    while ((err = mark_tables(&m, c, g)) != TC_OK && admin_now_ms() < m.until_ms)
-        admin_sleep_ms(MARK_PAUSE_MS);
+    while ((err = mark_tables(&m, c, g)) != TC_OK && posix_mono_ms() < m.until_ms)
+        posix_sleep_ms(MARK_PAUSE_MS);
     if (err != TC_OK)
         recovery_error(reporter,
                        "could not check for global tables, which other regions must fill again "

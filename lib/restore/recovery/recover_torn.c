@@ -2,8 +2,8 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "cluster/admin/clock.h"
 #include "engine/archive/tails.h"
+#include "env/posix/millis.h"
 #include "proto/arena.h"
 #include "proto/bytes.h"
 #include "restore/recovery/offline_node.h"
@@ -38,7 +38,7 @@ static tc_err call_node(void *user, const char *addr, const char *method, struct
 
 static bool sleep_and_continue(void *user, uint32_t ms) {
     (void)user;
-    admin_sleep_ms(ms);
+    posix_sleep_ms(ms);
     return true;
 }
 
@@ -147,7 +147,7 @@ bool recover_torn_find(struct recover_torn *r, uint64_t since_ms) {
     if (err == TC_OK)
         err = scrub_owns_archive(&r->env, &r->nodes, &why);
     r->search.until_ms = posix_wall_ms() + CLOCK_SKEW_MS;
-    admin_sleep_ms(CLOCK_SKEW_MS);
+    posix_sleep_ms(CLOCK_SKEW_MS);
     if (err == TC_OK)
         err = torn_search_run(&r->search, &why);
     r->plan_id = plan_id_of(&r->search.result);

@@ -1,13 +1,12 @@
 #include "restore/recovery/restore_groups.h"
 
-#include "cluster/admin/clock.h"
 #include "core/index/index_aux.h"
 #include "core/item/item.h"
 #include "engine/archive/tails.h"
 #include "engine/reference/reference.h"
 #include "engine/store/store_import.h"
 #include "engine/system/system.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "iam/registry/registry.h"
 #include "proto/bytes.h"
 #include "restore/recovery/restore_point.h"
@@ -54,7 +53,7 @@ static tc_err count_rows(struct rows *r) {
 
 static bool sleep_and_continue(void *user, uint32_t ms) {
     (void)user;
-    admin_sleep_ms(ms);
+    posix_sleep_ms(ms);
     return true;
 }
 

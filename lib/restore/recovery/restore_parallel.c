@@ -1,7 +1,7 @@
 /* A restore into several nodes. Part 1 makes every decision, and is the only one that changes the
  * archived history. The other parts load their groups, report them, and wait. */
-#include "cluster/admin/clock.h"
 #include "engine/archive/tails.h"
+#include "env/posix/millis.h"
 #include "objstore/walk.h"
 #include "restore/recovery/restore_parts.h"
 #include "restore/recovery/restore_private.h"
@@ -24,7 +24,7 @@ static bool wait_for_part(const struct cluster_restore *j, uint64_t part, uint64
     if (polls % POLLS_PER_NOTE == 0)
         recovery_note(j->node.reporter, "%s is waiting for part %" PRIu64 "/%" PRIu64, j->node.name,
                       part, j->part_count);
-    admin_sleep_ms(POLL_MS);
+    posix_sleep_ms(POLL_MS);
     return j->may_wait == NULL || j->may_wait(j->user);
 }
 

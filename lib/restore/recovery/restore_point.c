@@ -1,9 +1,8 @@
 #include "restore/recovery/restore_point.h"
 
 #include "base/minmax.h"
-#include "cluster/admin/clock.h"
 #include "engine/system/system.h"
-#include "env/posix/posix.h"
+#include "env/posix/millis.h"
 #include "restore/recovery/reporter.h"
 #include "restore/recovery/restore_time.h"
 #include "restore/restore_points/restore_points.h"
@@ -154,7 +153,7 @@ static bool stays_unchanged(const struct offline_node *n, const struct activity 
     recovery_note(n->reporter, "Checking for %d s whether a cluster still writes to this archive",
                   total_ms / 1000);
     for (int waited_ms = 0; waited_ms < total_ms; waited_ms += WATCH_PAUSE_MS) {
-        admin_sleep_ms(WATCH_PAUSE_MS);
+        posix_sleep_ms(WATCH_PAUSE_MS);
         struct activity now = read_activity(n);
         err = read_error(&now);
         if (err == TC_OK && waited_ms < FLUSH_MS && now.bundled_ms <= began_ms)

@@ -1,6 +1,7 @@
 #include "restore/recovery/restore_state.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "cluster/admin/directory.h"
 #include "engine/store/store_import.h"
 
@@ -88,12 +89,7 @@ bool restore_state_open(const char *directory, struct restore_state *ret) {
 /* ---- beginning and ending */
 
 static void reset_state(struct restore_state *s) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&s->groups, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&s->groups);
+    tc_map_free_all(&s->groups);
     s->groups = (struct tc_map){0};
     s->sum = (struct restore_done){0};
     if (s->file)

@@ -1,6 +1,7 @@
 #include "rpc/server/server_private.h"
 
 #include "base/alloc.h"
+#include "env/posix/millis.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
@@ -246,10 +247,9 @@ static bool is_drained(struct rpc_server *s) {
 
 static void wait_until_drained(struct rpc_server *s) {
     uint64_t end_ns = rpc__now_ns() + (uint64_t)s->config.grace_ms * 1000000U;
-    struct timespec step = {.tv_nsec = 2000000};
     bool paused = rpc__poll_pause(s->rpc);
     while (!is_drained(s) && rpc__now_ns() < end_ns)
-        nanosleep(&step, NULL);
+        posix_sleep_ms(2);
     rpc__poll_resume(s->rpc, paused);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/map.h"
+#include "base/map_free.h"
 #include "proto/bytes.h"
 
 enum {
@@ -65,12 +66,7 @@ static void compare_rows(struct scrub_run *p, const char *name, const struct tc_
 }
 
 static void free_rows(struct tc_map *rows) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(rows, &at, &key, &value))
-        free(value);
-    tc_map_deinit(rows);
+    tc_map_free_all(rows);
 }
 
 void scrub__find_differing_rows(struct scrub_index_run *x, struct scrub_run *p) {

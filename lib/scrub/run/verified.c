@@ -1,6 +1,7 @@
 /* Records, for each group, which archive objects were verified recently. */
 #include "base/alloc.h"
 #include "base/map.h"
+#include "base/map_free.h"
 #include "scrub/run/run_private.h"
 
 struct scrub_verified {
@@ -15,16 +16,11 @@ struct scrub_verified *scrub_verified_new(uint64_t again_ms) {
 }
 
 void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
     if (group_id != 0) {
         free(tc_map_del(&s->groups, tc_map_u64_key(&group_id)));
         return;
     }
-    while (tc_map_next(&s->groups, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&s->groups);
+    tc_map_free_all(&s->groups);
     s->groups = (struct tc_map){0};
 }
 

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/map_free.h"
 #include "base/sort.h"
 
 enum urgency {
@@ -49,11 +50,7 @@ struct scrub_schedule *scrub_schedule_new(const struct scrub_schedule_config *co
 }
 
 void scrub_schedule_reset(struct scrub_schedule *s) {
-    struct tc_slice key;
-    void *record;
-    for (size_t at = 0; tc_map_next(&s->records, &at, &key, &record);)
-        free(record);
-    tc_map_deinit(&s->records);
+    tc_map_free_all(&s->records);
     s->records = (struct tc_map){0};
 }
 

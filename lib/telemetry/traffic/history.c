@@ -5,6 +5,7 @@
 #include "base/histogram.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "base/map_free.h"
 #include "base/minmax.h"
 #include "proto/arena.h"
 
@@ -72,11 +73,7 @@ struct traffic *traffic_new(uint64_t mono_ms) {
 void traffic_free(struct traffic *t) {
     if (t == NULL)
         return;
-    struct tc_slice key;
-    void *series;
-    for (size_t at = 0; tc_map_next(&t->by_key, &at, &key, &series);)
-        free(series);
-    tc_map_deinit(&t->by_key);
+    tc_map_free_all(&t->by_key);
     free(t->total);
     pthread_mutex_destroy(&t->lock);
     free(t);

@@ -2,6 +2,7 @@
 #include "transfer/format/csv_private.h"
 
 #include "base/alloc.h"
+#include "base/ascii.h"
 #include "base/encode.h"
 
 const char *transfer_csv_extend(struct transfer_csv_config *config,
@@ -75,7 +76,7 @@ static tc_err put_bool(struct transfer_csv *c, const struct csv_column *column,
                        struct tc_slice text) {
     static const char *const WORDS[] = {"false", "true", "no", "yes", "0", "1", "f", "t"};
     for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++)
-        if (csv__equal_ignoring_case(text, tc_slice_str(WORDS[i]))) {
+        if (tc_ascii_eq(text, tc_slice_str(WORDS[i]))) {
             item_put_bool(&c->values, i % 2 == 1);
             return TC_OK;
         }

@@ -2,7 +2,9 @@
 #include "transfer/format/csv_private.h"
 
 #include "base/alloc.h"
+#include "base/ascii.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/sort.h"
 #include "base/utf8.h"
 
@@ -18,7 +20,7 @@ static const struct transfer_attribute *find_attribute(const struct transfer_csv
         if (tc_slice_eq(c->config.attributes[i].name, name))
             return &c->config.attributes[i];
     for (size_t i = 0; i < c->config.attribute_count && c->any_case; i++)
-        if (csv__equal_ignoring_case(c->config.attributes[i].name, name))
+        if (tc_ascii_eq(c->config.attributes[i].name, name))
             return &c->config.attributes[i];
     return NULL;
 }
@@ -95,7 +97,7 @@ static void report_odd_heading(const struct transfer_csv *c, size_t i, struct he
               column->heading.len != csv__cell(c, i).len))
         csv__note(c, c->line, "the column \"%s\" is imported as \"%s\"", shown.text,
                   csv__quote(column->name).text);
-    else if (c->typed && !h.has_type && csv__contains(h.name, ':'))
+    else if (c->typed && !h.has_type && tc_slice_has_byte(h.name, ':'))
         csv__note(c, c->line,
                   "all of \"%s\" is used as the name; the types are S, N, B, BOOL and JSON",
                   shown.text);
@@ -132,7 +134,7 @@ static void apply_configured_types(struct transfer_csv *c) {
     while (!csv__is_canceled(c) && csv__next_type(&list, &name, &type)) {
         bool found = false;
         for (size_t i = 0; i < c->column_count; i++)
-            if (c->any_case ? csv__equal_ignoring_case(c->columns[i].name, name)
+            if (c->any_case ? tc_ascii_eq(c->columns[i].name, name)
                             : tc_slice_eq(c->columns[i].name, name)) {
                 c->columns[i].type = type;
                 found = true;

@@ -1,6 +1,9 @@
 /* Reports cells that are valid, but may not mean what their author intended. */
 #include "transfer/format/csv_private.h"
 
+#include "base/ascii.h"
+#include "base/bytes.h"
+
 static const char *const MESSAGES[] = {
     [CSV_DOUBT_DECIMAL_POINT] =
         "is read in the format 1,234.5; use --decimal comma if that is wrong",
@@ -50,7 +53,7 @@ static bool is_rounded(struct tc_slice s) {
 
 static bool is_one_of(struct tc_slice s, const char *const *words) {
     for (; *words; words++)
-        if (csv__equal_ignoring_case(s, tc_slice_str(*words)))
+        if (tc_ascii_eq(s, tc_slice_str(*words)))
             return true;
     return false;
 }
@@ -73,7 +76,7 @@ static bool is_total(struct tc_slice s) {
 /* Two stray quotes in one column join the rows between them into a cell, which then has a row's
  * worth of separators for each line break. */
 static bool has_swallowed_rows(const struct transfer_csv *c, struct tc_slice s) {
-    const uint8_t line_end = csv__contains(s, '\n') ? '\n' : '\r';
+    const uint8_t line_end = tc_slice_has_byte(s, '\n') ? '\n' : '\r';
     size_t breaks = 0, separators = 0;
     for (size_t i = 0; i < s.len; i++) {
         breaks += s.data[i] == line_end;

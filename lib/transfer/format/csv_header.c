@@ -2,6 +2,8 @@
  * key attributes. */
 #include "transfer/format/csv_private.h"
 
+#include "base/ascii.h"
+
 #include <ctype.h>
 
 static const uint8_t SEPARATORS[] = {',', ';', '\t', '|'};
@@ -17,8 +19,8 @@ static void read_separator_line(struct transfer_csv *c) {
     if (csv__parse_row(c, 0, '\n', &lines) != TC_OK)
         return;
     const struct tc_slice s = csv__cell(c, 0);
-    if (s.len != 5 || !csv__equal_ignoring_case(tc_slice(s.data, 4), TC_SLICE_LIT("sep=")) ||
-        s.data[4] == '"' || !(ispunct(s.data[4]) || isblank(s.data[4])))
+    if (s.len != 5 || !tc_ascii_eq(tc_slice(s.data, 4), TC_SLICE_LIT("sep=")) || s.data[4] == '"' ||
+        !(ispunct(s.data[4]) || isblank(s.data[4])))
         return;
     if (!c->config.separator)
         c->config.separator = (char)s.data[4];

@@ -60,7 +60,7 @@ static bool normalize(struct tc_slice s, unsigned decimal, struct tc_buf *out) {
 
 unsigned csv__observe_number(struct transfer_csv *c, struct csv_column *column,
                              struct tc_slice text) {
-    if (!csv__contains(text, '.') && !csv__contains(text, ','))
+    if (!tc_slice_has_byte(text, '.') && !tc_slice_has_byte(text, ','))
         return 0;
     unsigned possible = normalize(text, POINT, &c->scratch) ? POINT : 0;
     possible |= normalize(text, COMMA, &c->scratch) ? COMMA : 0;
@@ -77,8 +77,9 @@ static unsigned resolve_ambiguity(const struct transfer_csv *c, const struct csv
     if (column->decimals_seen != 0)
         return column->decimals_seen == BOTH ? 0 : column->decimals_seen;
     /* Spreadsheets separate cells with semicolons where the comma is the decimal separator. */
-    return c->separator == ';' || (c->decimals_seen & COMMA) || csv__contains(text, ',') ? 0
-                                                                                         : POINT;
+    return c->separator == ';' || (c->decimals_seen & COMMA) || tc_slice_has_byte(text, ',')
+               ? 0
+               : POINT;
 }
 
 static tc_err detect_decimal(struct transfer_csv *c, struct csv_column *column,
@@ -101,7 +102,7 @@ static tc_err detect_decimal(struct transfer_csv *c, struct csv_column *column,
         column->decimal_assumed = decimal;
     if (decimal == COMMA)
         csv__doubt(c, column, CSV_DOUBT_DECIMAL_COMMA, text);
-    else if (possible == BOTH && (c->separator != ',' || csv__contains(text, ',')))
+    else if (possible == BOTH && (c->separator != ',' || tc_slice_has_byte(text, ',')))
         csv__doubt(c, column, CSV_DOUBT_DECIMAL_POINT, text);
     *ret_decimal = decimal;
     return TC_OK;

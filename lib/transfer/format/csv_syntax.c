@@ -68,16 +68,3 @@ size_t csv__count_digits(struct tc_slice s) {
         count++;
     return count;
 }
-
-bool csv__contains(struct tc_slice s, uint8_t byte) {
-    return s.len > 0 && memchr(s.data, byte, s.len) != NULL;
-}
-
-bool csv__equal_ignoring_case(struct tc_slice a, struct tc_slice b) {
-    if (a.len != b.len)
-        return false;
-    for (size_t i = 0; i < a.len; i++)
-        if (tolower(a.data[i]) != tolower(b.data[i]))
-            return false;
-    return true;
-}

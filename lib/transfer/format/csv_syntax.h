@@ -32,8 +32,6 @@ struct csv_quote csv__quote(struct tc_slice cell);
 struct tc_slice csv__trim(struct tc_slice s);
 /* Return the number of digits at the start of s. */
 size_t csv__count_digits(struct tc_slice s);
-bool csv__contains(struct tc_slice s, uint8_t byte);
-bool csv__equal_ignoring_case(struct tc_slice a, struct tc_slice b); /* of ASCII letters */
 /* Return true if a reader could misparse the text as an unquoted cell. */
 bool csv__needs_quotes(struct tc_slice text);
 

@@ -38,20 +38,3 @@ uint64_t model_name_id(struct tc_slice name) {
         memcpy(text, name.data, name.len);
     return strtoull(text, NULL, 10);
 }
-
-static void *arena_alloc(void *arena, size_t len) {
-    void *memory = tc_arena_alloc(arena, len ? len : 1);
-    TC_ASSERT(memory != NULL); /* the arena has no limit */
-    return memory;
-}
-
-static void arena_keep(void *arena, void *memory) {
-    (void)arena;
-    (void)memory;
-}
-
-void *model_unpack(struct tc_arena *arena, const ProtobufCMessageDescriptor *type,
-                   struct tc_slice bytes) {
-    ProtobufCAllocator allocator = {arena_alloc, arena_keep, arena};
-    return proto_unpack(type, &allocator, bytes.len, bytes.data);
-}

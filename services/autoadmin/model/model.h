@@ -200,9 +200,6 @@ Tercet__Pb__Partition *model_placement(const struct model *m, const struct model
                                        struct tc_arena *arena, uint64_t *ret_version);
 /* Return true if a placement record has a member on this store. */
 bool model_places_on(const struct model *m, struct tc_slice store_uuid);
-/* Unpack a message into the arena. Returns NULL if the bytes are invalid. */
-void *model_unpack(struct tc_arena *arena, const ProtobufCMessageDescriptor *type,
-                   struct tc_slice bytes);
 
 /* ---- nodes and replicas */
 

@@ -2,6 +2,7 @@
  * separate allocations expensive, so they are in one array and link to each other by position. */
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/map_free.h"
 #include "model_private.h"
 
 _Static_assert(sizeof(struct model_group) <= 64, "the documented memory per partition");
@@ -153,16 +154,12 @@ void model__touch(struct model *m, struct model_group *g) {
 }
 
 void model__free_groups(struct model *m) {
-    struct tc_slice key;
-    void *owner;
     for (uint32_t i = 0; i < m->group_end; i++) {
         free(m->groups[i].record);
         if (m->groups[i].replica_count > PLAN_REPLICAS_PER_GROUP)
             free(m->groups[i].replicas.many);
     }
-    for (size_t at = 0; tc_map_next(&m->owners, &at, &key, &owner);)
-        free(owner);
-    tc_map_deinit(&m->owners);
+    tc_map_free_all(&m->owners);
     free(m->groups);
     free(m->buckets);
 }

@@ -9,8 +9,10 @@
  */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/map_free.h"
 #include "base/reader.h"
 #include "model_private.h"
+#include "proto/arena.h"
 #include "proto/bytes.h"
 
 /* ---- shared strings */
@@ -73,11 +75,7 @@ static struct tc_slice read_shared(const struct model_shared *s, struct tc_reade
 }
 
 void model__free_shared(struct model_shared *s) {
-    struct tc_slice key;
-    void *string;
-    for (size_t at = 0; tc_map_next(&s->by_bytes, &at, &key, &string);)
-        free(string);
-    tc_map_deinit(&s->by_bytes);
+    tc_map_free_all(&s->by_bytes);
     tc_buf_deinit(&s->by_number);
     tc_buf_deinit(&s->unused);
 }
@@ -152,7 +150,7 @@ tc_err model__put_placement(struct model *m, const struct system_record *r) {
     struct tc_buf body = {0};
     char name[MODEL_NAME_BYTES];
     const Tercet__Pb__Partition *p =
-        model_unpack(&arena, &tercet__pb__partition__descriptor, r->data);
+        proto_arena_unpack(&arena, &tercet__pb__partition__descriptor, r->data);
     bool valid = p && tc_slice_eq(r->name, model_id_name(p->group_id, name));
     if (valid)
         encode_body(m, p, r->version, &body);
@@ -174,12 +172,13 @@ Tercet__Pb__Partition *model_placement(const struct model *m, const struct model
     Tercet__Pb__Member **members = tc_arena_calloc(arena, count + 1, sizeof(void *));
     TC_ASSERT(members != NULL);
     for (size_t i = 0; i < count; i++) {
-        members[i] =
-            model_unpack(arena, &tercet__pb__member__descriptor, read_shared(&m->members, &r));
+        members[i] = proto_arena_unpack(arena, &tercet__pb__member__descriptor,
+                                        read_shared(&m->members, &r));
         members[i]->replica_id = (uint32_t)tc_reader_varint(&r);
     }
     *ret_version = tc_reader_varint(&r);
-    Tercet__Pb__Partition *p = model_unpack(arena, &tercet__pb__partition__descriptor, r.rest);
+    Tercet__Pb__Partition *p =
+        proto_arena_unpack(arena, &tercet__pb__partition__descriptor, r.rest);
     TC_ASSERT(p != NULL && tc_reader_ok(&r));
     p->group_id = g->id;
     p->table_id = g->table_id;
@@ -198,7 +197,7 @@ bool model_places_on(const struct model *m, struct tc_slice store_uuid) {
         if (store_uuid.len > 0 && !memmem(packed.data, packed.len, store_uuid.data, store_uuid.len))
             continue;
         const Tercet__Pb__Member *member =
-            model_unpack(&arena, &tercet__pb__member__descriptor, packed);
+            proto_arena_unpack(&arena, &tercet__pb__member__descriptor, packed);
         found = tc_slice_eq(proto_slice(member->store_uuid), store_uuid);
     }
     tc_arena_deinit(&arena);

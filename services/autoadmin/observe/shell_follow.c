@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "core/item/item.h"
+#include "proto/arena.h"
 #include "proto/bytes.h"
 #include "rpc/target.h"
 
@@ -102,8 +103,8 @@ static tc_err fetch_changes(struct shell_observer *o, struct tc_arena *arena,
         err = err == TC_OK ? call_leader(o, &response) : err;
     }
     daemon_metric_add(o->metrics->read_bytes_total, response.len);
-    *ret_reply =
-        model_unpack(arena, &tercet__pb__system_changes_reply__descriptor, tc_buf_slice(&response));
+    *ret_reply = proto_arena_unpack(arena, &tercet__pb__system_changes_reply__descriptor,
+                                    tc_buf_slice(&response));
     tc_buf_deinit(&response);
     return err == TC_OK && *ret_reply == NULL ? TC_ECORRUPT : err;
 }

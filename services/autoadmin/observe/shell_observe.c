@@ -3,6 +3,7 @@
 #include "base/sort.h"
 #include "core/cluster/format_levels.h"
 #include "engine/system/tombstone.h"
+#include "proto/arena.h"
 #include "proto/recovery.pb-c.h"
 #include "schema/backup.h"
 #include "shell_encryption.h"
@@ -69,7 +70,7 @@ static void add_control_records(struct shell_view *v) {
     if (v->directory_records.count > 0) {
         const struct system_record *r = &v->directory_records.at[0];
         v->directory_version = r->version;
-        v->directory = model_unpack(&v->arena, &tercet__pb__directory__descriptor, r->data);
+        v->directory = proto_arena_unpack(&v->arena, &tercet__pb__directory__descriptor, r->data);
     }
 }
 
@@ -112,8 +113,8 @@ static bool is_backup_pending(struct shell_view *v, struct catalog *c) {
     if (catalog_read(c, SYSTEM_KIND_BACKUP, &v->arena, &backups) != TC_OK)
         return true;
     for (size_t i = 0; i < backups.count; i++) {
-        const Tercet__Pb__BackupRecord *b =
-            model_unpack(&v->arena, &tercet__pb__backup_record__descriptor, backups.at[i].data);
+        const Tercet__Pb__BackupRecord *b = proto_arena_unpack(
+            &v->arena, &tercet__pb__backup_record__descriptor, backups.at[i].data);
         if (b && b->state == TERCET__PB__BACKUP_STATE__BACKUP_CREATING &&
             !schema_backup_is_incomplete(b))
             return true;
@@ -136,8 +137,8 @@ static bool mark_sources(struct shell_view *v, struct catalog *c) {
     if (catalog_read(c, SYSTEM_KIND_EXPORT, &v->arena, &exports) != TC_OK)
         return false;
     for (size_t i = 0; i < exports.count; i++) {
-        const Tercet__Pb__ExportRecord *e =
-            model_unpack(&v->arena, &tercet__pb__export_record__descriptor, exports.at[i].data);
+        const Tercet__Pb__ExportRecord *e = proto_arena_unpack(
+            &v->arena, &tercet__pb__export_record__descriptor, exports.at[i].data);
         if (e && e->table && e->state != TERCET__PB__JOB_STATE__JOB_DONE &&
             e->state != TERCET__PB__JOB_STATE__JOB_FAILED)
             mark_source(v, e->table->table_id);

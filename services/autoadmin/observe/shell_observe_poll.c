@@ -2,6 +2,7 @@
 #include "base/minmax.h"
 #include "cluster/catalog/fan.h"
 #include "core/index/index.h"
+#include "proto/arena.h"
 #include "proto/bytes.h"
 #include "rpc/rpc.h"
 #include "shell_observe_private.h"
@@ -49,8 +50,8 @@ take_response(struct shell_view *v, const struct shell_observer *o, struct catal
     Tercet__Pb__NodeInfoReply *reply = NULL;
     daemon_metric_add(o->metrics->read_bytes_total, call->payload.len);
     if (call->err == TC_OK)
-        reply = model_unpack(&v->arena, &tercet__pb__node_info_reply__descriptor,
-                             tc_buf_slice(&call->payload));
+        reply = proto_arena_unpack(&v->arena, &tercet__pb__node_info_reply__descriptor,
+                                   tc_buf_slice(&call->payload));
     tc_buf_deinit(&call->payload);
     return reply;
 }

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "core/index/final.h"
 #include "env/posix/posix.h"
+#include "proto/arena.h"
 #include "schema/schema.h"
 #include "shell_observe_private.h"
 
@@ -85,7 +86,7 @@ void shell_view_add_tables(struct shell_view *v) {
         const struct system_record *r = t->record;
         v->table_records.at[i] = *r;
         v->descriptors[i] =
-            model_unpack(&v->arena, &tercet__pb__table_descriptor__descriptor, r->data);
+            proto_arena_unpack(&v->arena, &tercet__pb__table_descriptor__descriptor, r->data);
         if (t->deleting)
             v->descriptors[i]->schema_version =
                 index_final_version(v->descriptors[i]->schema_version);

@@ -2,6 +2,7 @@
 
 #include "../observe/shell_groups.h"
 #include "env/posix/posix.h"
+#include "proto/arena.h"
 #include "proto/bytes.h"
 
 enum {
@@ -97,7 +98,7 @@ static tc_err publish_table(struct catalog *c, struct shell_view *v, size_t tabl
     struct tc_slice name = model_id_name(d->table_id, text);
     const struct system_record *old = model_get(v->model, MODEL_COUNT, name);
     const Tercet__Pb__TableCount *known =
-        old ? model_unpack(&v->arena, &tercet__pb__table_count__descriptor, old->data) : NULL;
+        old ? proto_arena_unpack(&v->arena, &tercet__pb__table_count__descriptor, old->data) : NULL;
     known = known ? known : &empty;
     if (seen.count.schema_version == known->schema_version &&
         (!v->focus.tables[table].counted || same_counts(&seen.count, known)))

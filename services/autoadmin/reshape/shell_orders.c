@@ -1,5 +1,6 @@
 #include "shell_orders.h"
 
+#include "proto/arena.h"
 #include "shell_orders_private.h"
 #include "shell_shards.h"
 
@@ -15,7 +16,7 @@ enum {
 static bool unpack_order(struct shell_view *v, struct shell_order *o,
                          const struct system_record *r) {
     const Tercet__Pb__ReshapeOrder *m =
-        model_unpack(&v->arena, &tercet__pb__reshape_order__descriptor, r->data);
+        proto_arena_unpack(&v->arena, &tercet__pb__reshape_order__descriptor, r->data);
     if (m == NULL)
         return false;
     bool merge = m->kind == TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE;

@@ -1,6 +1,7 @@
 #include "scrubber/retention/retention.h"
 
 #include "base/alloc.h"
+#include "base/map_free.h"
 #include "base/mutant.h"
 #include "core/item/api_limits.h"
 #include "engine/system/system.h"
@@ -44,12 +45,7 @@ const char *const retention_kinds[] = {SYSTEM_KIND_TABLE, SYSTEM_KIND_BACKUP, SY
                                        SYSTEM_KIND_STREAM, NULL};
 
 void retention_deinit(struct retention *w) {
-    size_t at = 0;
-    struct tc_slice key;
-    void *value;
-    while (tc_map_next(&w->plans, &at, &key, &value))
-        free(value);
-    tc_map_deinit(&w->plans);
+    tc_map_free_all(&w->plans);
     tc_buf_deinit(&w->tables);
     tc_buf_deinit(&w->points);
     tc_buf_deinit(&w->result_points);
