@@ -116,8 +116,8 @@ def check_bans(path, code):
                 report(path, n, "banned", f"{m.group(1)}: use {banned[m.group(1)]}")
         if layer_of(path) == "core" and re.search(r"\b(float|double)\b", line):
             report(path, n, "purity", "no floating point in lib/core")
-        if layer_of(path) == "core" and re.search(r"(?<!\w)(malloc|calloc|realloc|free)\s*\(", line):
-            report(path, n, "purity", "lib/core allocates through base only")
+        if layer_of(path) == "core" and re.search(r"(?<!\w)(tc_)?(malloc|calloc|realloc|strn?dup|free)\s*\(", line):
+            report(path, n, "purity", "lib/core allocates only in buffers and arenas")
 
 
 def check_texts(path, raw):
