@@ -124,7 +124,7 @@ static tc_err load_current(struct registry *r, struct tc_arena *scratch, uint64_
 }
 
 static tc_err load_with_retries(struct registry *r, struct tc_arena *scratch) {
-    uint64_t version, incomplete = 0;
+    uint64_t version = 0, incomplete = 0;
     for (int i = 0; i < REFRESH_ATTEMPTS_MAX; i++) {
         const tc_err err = load_current(r, scratch, &version);
         if (err != TC_ESTALE)
