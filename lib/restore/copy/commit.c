@@ -42,6 +42,7 @@ static tc_err remove_siblings(struct objstore *o, const char *key) {
 
 struct move {
     struct objstore *store;
+    bool drops_damaged; /* the caller copies such objects again */
     char prefix[KEY_BYTES];
     struct tc_buf object;
 };
@@ -51,10 +52,12 @@ static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_
     const char *key = staged_key + strlen(m->prefix);
     (void)size_bytes;
     tc_buf_clear(&m->object);
-    TC_TRY(objstore_get(m->store, staged_key, &m->object));
-    /* An object that is stored damaged is moved too, so that it does not block all others. */
-    if (copy__verify(m->store, key, tc_buf_slice(&m->object)) != TC_OK)
-        TC_TRY(copy__read_again(m->store, staged_key, tc_buf_slice(&m->object)));
+    tc_err err = objstore_get(m->store, staged_key, &m->object);
+    if (err == TC_OK)
+        err = copy__verify(m->store, key, tc_buf_slice(&m->object));
+    if (err == TC_ECORRUPT && m->drops_damaged)
+        return objstore_remove(m->store, staged_key);
+    TC_TRY(err);
     TC_TRY(copy__overwrite(m->store, key, tc_buf_slice(&m->object)));
     TC_TRY(remove_siblings(m->store, key));
     return objstore_remove(m->store, staged_key);
@@ -81,11 +84,15 @@ static tc_err move_committed(struct move *m) {
     return objstore_remove(m->store, COMMIT_KEY);
 }
 
-tc_err archive_copy_finish(struct objstore *target) {
-    struct move m = {.store = target};
+static tc_err finish_commit(struct objstore *target, bool drops_damaged) {
+    struct move m = {.store = target, .drops_damaged = drops_damaged};
     const tc_err err = move_committed(&m);
     tc_buf_deinit(&m.object);
     return err;
+}
+
+tc_err archive_copy_finish(struct objstore *target) {
+    return finish_commit(target, /* drops_damaged= */ false);
 }
 
 /* After a takeover, the listing may include what the newer run has staged. */
@@ -99,7 +106,11 @@ static tc_err remove_abandoned(void *user, const char *key, uint64_t size_bytes)
 tc_err copy__begin(struct copy_pass *p) {
     struct objstore *target = p->copy->target;
     TC_TRY(copy__overwrite(target, ARCHIVE_COPY_RUN_KEY, tc_slice_str(p->id)));
-    TC_TRY(archive_copy_finish(target));
+    const tc_err err = finish_commit(target, /* drops_damaged= */ p->copy->verifies);
+    if (err == TC_ECORRUPT && !p->copy->verifies)
+        return copy__fail(p->copy, err,
+                          "the last update of the copy is damaged; repair it with --verify");
+    TC_TRY(err);
     return objstore_walk(target, STAGED_PREFIX, remove_abandoned, p);
 }
 

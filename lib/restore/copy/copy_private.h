@@ -50,8 +50,6 @@ TC_MUST_USE tc_err copy__fail(struct archive_copy *c, tc_err err, const char *wh
 TC_MUST_USE tc_err copy__note_read(struct copy_pass *p, const char *what, tc_err err);
 /* Report progress, and return false if the run must end. */
 bool copy__may_continue(const struct copy_pass *p);
-/* Errors: TC_EUNAVAILABLE (the object differs from `first`), and those of objstore_get */
-TC_MUST_USE tc_err copy__read_again(struct objstore *o, const char *key, struct tc_slice first);
 /* Verify `object`, which was read from `o`, if no other object lists its checksum.
  *   Errors   those of objstore_get */
 TC_MUST_USE tc_err copy__verify(struct objstore *o, const char *key, struct tc_slice object);

@@ -35,7 +35,7 @@ bool copy__may_continue(const struct copy_pass *p) {
     return c->may_continue == NULL || c->may_continue(c->user);
 }
 
-tc_err copy__read_again(struct objstore *o, const char *key, struct tc_slice first) {
+static tc_err compare_with_second_read(struct objstore *o, const char *key, struct tc_slice first) {
     struct tc_buf second = {0};
     const tc_err err = objstore_get(o, key, &second);
     const bool is_same = tc_slice_eq(first, tc_buf_slice(&second));
@@ -52,7 +52,7 @@ tc_err copy__verify(struct objstore *o, const char *key, struct tc_slice object)
     const bool has_footer = tc_slice_has_prefix(name, TC_SLICE_LIT("groups/")) ||
                             tc_slice_has_prefix(name, TC_SLICE_LIT(ARCHIVE_BUNDLE_PREFIX)) ||
                             tc_slice_has_prefix(name, TC_SLICE_LIT(RESTORE_PLAN_PREFIX));
-    return has_footer ? archive_verify_footer(object) : copy__read_again(o, key, object);
+    return has_footer ? archive_verify_footer(object) : compare_with_second_read(o, key, object);
 }
 
 tc_err copy__read(struct copy_pass *p, struct objstore *o, const char *key, const uint32_t *crc) {

@@ -281,6 +281,17 @@ static void damage_in_a_discarded_history_is_no_defect(void **state) {
     assert_int_equal(restorable_round(), 2);
 }
 
+static void verification_replaces_a_damaged_staged_object(void **state) {
+    (void)state;
+    char key[OBJSTORE_KEY_BYTES_MAX] = "copy/staged/earlier/";
+    archive_manifest_key(1, 2, key + strlen(key));
+    OK(objstore_put(target.store, key, TC_SLICE_LIT("other bytes")));
+    OK(objstore_put(target.store, "copy/committed", TC_SLICE_LIT("earlier")));
+    assert_int_equal(COPY(0), TC_ECORRUPT);
+    OK(COPY(.verifies = true));
+    assert_int_equal(restorable_round(), 2);
+}
+
 static void verification_repairs_the_copy(void **state) {
     (void)state;
     struct archive_copy c = {.verifies = true};
@@ -456,6 +467,7 @@ int main(void) {
         TEST(only_a_gap_before_the_point_is_a_defect),
         TEST(damage_in_a_discarded_history_is_no_defect),
         TEST(verification_repairs_the_copy),
+        TEST(verification_replaces_a_damaged_staged_object),
         TEST(a_group_is_pruned_35_days_after_its_manifest),
         TEST(only_a_copy_of_this_source_is_changed),
         TEST(an_overtaken_run_commits_nothing),
