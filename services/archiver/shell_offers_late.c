@@ -59,7 +59,6 @@ void offers__note_success(struct offers *o, uint64_t group_id, const struct inta
 
 void offers__forget_late(struct offers *o) {
     tc_map_free_all(&o->late.groups);
-    o->late.groups = (struct tc_map){0};
 }
 
 /* Log when the failure begins, changes and ends, and once a minute, rather than for every offer. */

@@ -8,16 +8,11 @@
 #include "proto/system.pb-c.h"
 #include "proto/table.pb-c.h"
 
-static void forget_global_tables(struct records *r) {
-    tc_map_free_all(&r->global_tables);
-    r->global_tables = (struct tc_map){0};
-}
-
 static tc_err list_global_tables(struct records *r, const struct catalog_records *all,
                                  struct tc_arena *arena) {
     struct catalog_tables tables;
     const tc_err err = catalog_decode_tables(all, arena, &tables);
-    forget_global_tables(r);
+    tc_map_free_all(&r->global_tables);
     for (size_t i = 0; i < tables.count; i++) {
         const Tercet__Pb__TableDescriptor *d = tables.at[i];
         if (d->global) {
@@ -33,7 +28,7 @@ const char *records_global_table(const struct records *r, uint64_t table_id) {
 }
 
 void records_deinit(struct records *r) {
-    forget_global_tables(r);
+    tc_map_free_all(&r->global_tables);
     retention_deinit(&r->retention);
     pins_deinit(&r->pins);
     *r = (struct records){0};

@@ -116,7 +116,7 @@ def check_bans(path, code):
                 report(path, n, "banned", f"{m.group(1)}: use {banned[m.group(1)]}")
         if layer_of(path) == "core" and re.search(r"\b(float|double)\b", line):
             report(path, n, "purity", "no floating point in lib/core")
-        if layer_of(path) == "core" and re.search(r"(?<!\w)(tc_)?(malloc|calloc|realloc|strn?dup|free)\s*\(", line):
+        if layer_of(path) == "core" and re.search(r"(?<!\w)((tc_)?((m|c|re)alloc|strn?dup|free)|TC_(RESIZE|RESERVE|GROW))\s*\(", line):
             report(path, n, "purity", "lib/core allocates only in buffers and arenas")
 
 

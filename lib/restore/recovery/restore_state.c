@@ -90,7 +90,6 @@ bool restore_state_open(const char *directory, struct restore_state *ret) {
 
 static void reset_state(struct restore_state *s) {
     tc_map_free_all(&s->groups);
-    s->groups = (struct tc_map){0};
     s->sum = (struct restore_done){0};
     if (s->file)
         (void)fclose(s->file);

@@ -65,10 +65,6 @@ static void compare_rows(struct scrub_run *p, const char *name, const struct tc_
     }
 }
 
-static void free_rows(struct tc_map *rows) {
-    tc_map_free_all(rows);
-}
-
 void scrub__find_differing_rows(struct scrub_index_run *x, struct scrub_run *p) {
     uint32_t differ = 0, first = 0;
     for (uint32_t b = BTREE_BUCKET_COUNT; b-- > 0;) {
@@ -86,8 +82,8 @@ void scrub__find_differing_rows(struct scrub_index_run *x, struct scrub_run *p) 
         fetch_bucket_rows(x, &x->index, b, &index);
         compare_rows(p, x->which->name, &table, &index, /* table= */ true, b);
         compare_rows(p, x->which->name, &index, &table, /* table= */ false, b);
-        free_rows(&table);
-        free_rows(&index);
+        tc_map_free_all(&table);
+        tc_map_free_all(&index);
     }
     scrub__set_check(p, SCRUB_INDEX_CHECK, TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED,
                      "index %s differs in %u of %u buckets, starting at bucket %u", x->which->name,

@@ -21,7 +21,6 @@ void scrub_verified_forget(struct scrub_verified *s, uint64_t group_id) {
         return;
     }
     tc_map_free_all(&s->groups);
-    s->groups = (struct tc_map){0};
 }
 
 void scrub_verified_free(struct scrub_verified *s) {

@@ -51,7 +51,6 @@ struct scrub_schedule *scrub_schedule_new(const struct scrub_schedule_config *co
 
 void scrub_schedule_reset(struct scrub_schedule *s) {
     tc_map_free_all(&s->records);
-    s->records = (struct tc_map){0};
 }
 
 void scrub_schedule_free(struct scrub_schedule *s) {
