@@ -131,14 +131,15 @@ def test_a_system_backup_with_a_recovery_in_its_gap_can_be_accepted(cluster):
     cluster.kill("archiver-a")
     overflow_log(cluster, table)
     put_when_there_is_room(db, table, "during")
-    cluster.kill("autoadmin-a")  # its final schema would prove the log complete
+    writers = ("autoadmin-a", "backup-a", "scrubber-a", "streams-a")
+    cluster.kill(*writers)  # a final schema, or any entry after the deletion, would prove the log complete
     db.delete_table(TableName=table)
     cluster.settle()
     lose_disks(cluster, ["storage-b", "storage-c"])
     options = (*LOST, "--without-archive")
     wait_for_stable_plan(cluster, *options)
     assert recover(cluster, *options, "--apply", recover(cluster, *options)[1]["plan"])[0] == 0
-    for daemon in ("storage-b", "storage-c", "archiver-a", "autoadmin-a"):
+    for daemon in ("storage-b", "storage-c", "archiver-a", *writers):
         cluster.one("start", daemon)
     [backup] = wait_for("the system backup", 120, lambda: finished_system_backups(db))
     assert backup["BackupStatus"] == "DAMAGED"
