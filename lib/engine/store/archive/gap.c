@@ -32,8 +32,10 @@ static bool has_jumped(const struct replica *r, uint64_t now_ns) {
 
 static void note_progress(struct replica *r, uint64_t now_ns) {
     struct replica_gap *g = &r->archive.gap;
-    if (has_jumped(r, now_ns))
+    if (has_jumped(r, now_ns)) {
         g->is_confirmed = false;
+        r->archive.query_ns = now_ns; /* the restore point waits for the response */
+    }
     if (r->status.archived != g->seen_index)
         g->stalled_ns = 0;
     g->seen_index = r->status.archived;
