@@ -2,7 +2,8 @@
  *
  * A newer manifest may have been trimmed past the target's restore point, so none may appear alone.
  * They are staged, and one object then commits them. Any process that finds it moves them into
- * place, which can be repeated. */
+ * place, which can be repeated. While one is damaged, none is moved, because that could destroy the
+ * previous restore point. */
 #include "engine/archive/timeline.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
@@ -42,22 +43,24 @@ static tc_err remove_siblings(struct objstore *o, const char *key) {
 
 struct move {
     struct objstore *store;
-    bool drops_damaged; /* the caller copies such objects again */
     char prefix[KEY_BYTES];
+    char last_read[KEY_BYTES];
     struct tc_buf object;
 };
+
+static tc_err read_staged(void *user, const char *staged_key, uint64_t size_bytes) {
+    struct move *m = user;
+    (void)size_bytes;
+    (void)snprintf(m->last_read, sizeof m->last_read, "%s", staged_key);
+    tc_buf_clear(&m->object);
+    TC_TRY(objstore_get(m->store, staged_key, &m->object));
+    return copy__verify(m->store, staged_key + strlen(m->prefix), tc_buf_slice(&m->object));
+}
 
 static tc_err move_into_place(void *user, const char *staged_key, uint64_t size_bytes) {
     struct move *m = user;
     const char *key = staged_key + strlen(m->prefix);
-    (void)size_bytes;
-    tc_buf_clear(&m->object);
-    tc_err err = objstore_get(m->store, staged_key, &m->object);
-    if (err == TC_OK)
-        err = copy__verify(m->store, key, tc_buf_slice(&m->object));
-    if (err == TC_ECORRUPT && m->drops_damaged)
-        return objstore_remove(m->store, staged_key);
-    TC_TRY(err);
+    TC_TRY(read_staged(m, staged_key, size_bytes));
     TC_TRY(copy__overwrite(m->store, key, tc_buf_slice(&m->object)));
     TC_TRY(remove_siblings(m->store, key));
     return objstore_remove(m->store, staged_key);
@@ -80,19 +83,34 @@ static tc_err move_committed(struct move *m) {
     if (err != TC_OK)
         return err == TC_ENOTFOUND ? TC_OK : err;
     TC_TRY(objstore_sync(m->store, COMMIT_KEY));
+    TC_TRY(objstore_walk(m->store, m->prefix, read_staged, m));
     TC_TRY(objstore_walk(m->store, m->prefix, move_into_place, m));
     return objstore_remove(m->store, COMMIT_KEY);
 }
 
-static tc_err finish_commit(struct objstore *target, bool drops_damaged) {
-    struct move m = {.store = target, .drops_damaged = drops_damaged};
+tc_err archive_copy_finish(struct objstore *target, struct tc_buf *out_damage) {
+    struct move m = {.store = target, .last_read = COMMIT_KEY};
     const tc_err err = move_committed(&m);
+    if (err == TC_ECORRUPT && out_damage)
+        tc_buf_printf(
+            out_damage,
+            "the last update of the copy is damaged at %s; repair it with `tercet archive "
+            "copy --verify`. If the original archive is lost, put that object back, or "
+            "move " COMMIT_KEY " away to give up the update; see "
+            "docs/operating/off-site-copy.md",
+            m.last_read);
     tc_buf_deinit(&m.object);
     return err;
 }
 
-tc_err archive_copy_finish(struct objstore *target) {
-    return finish_commit(target, /* drops_damaged= */ false);
+/* A verifying run gives up a damaged update, and stages its objects again. */
+static tc_err finish_earlier_run(struct copy_pass *p) {
+    struct archive_copy *c = p->copy;
+    const tc_err err = archive_copy_finish(c->target, c->verifies ? NULL : &c->why);
+    if (err != TC_ECORRUPT || !c->verifies)
+        return err;
+    TC_TRY(copy__check_turn(p));
+    return objstore_remove(c->target, COMMIT_KEY);
 }
 
 /* After a takeover, the listing may include what the newer run has staged. */
@@ -106,11 +124,7 @@ static tc_err remove_abandoned(void *user, const char *key, uint64_t size_bytes)
 tc_err copy__begin(struct copy_pass *p) {
     struct objstore *target = p->copy->target;
     TC_TRY(copy__overwrite(target, ARCHIVE_COPY_RUN_KEY, tc_slice_str(p->id)));
-    const tc_err err = finish_commit(target, /* drops_damaged= */ p->copy->verifies);
-    if (err == TC_ECORRUPT && !p->copy->verifies)
-        return copy__fail(p->copy, err,
-                          "the last update of the copy is damaged; repair it with --verify");
-    TC_TRY(err);
+    TC_TRY(finish_earlier_run(p));
     return objstore_walk(target, STAGED_PREFIX, remove_abandoned, p);
 }
 
@@ -133,5 +147,5 @@ tc_err copy__commit(struct copy_pass *p) {
     TC_TRY(objstore_put(p->copy->target, COMMIT_KEY, tc_slice_str(p->id)));
     /* A run that took over just before the commit may be deleting the staged objects. */
     TC_TRY(copy__check_turn(p));
-    return archive_copy_finish(p->copy->target);
+    return archive_copy_finish(p->copy->target, &p->copy->why);
 }

@@ -57,7 +57,8 @@ void archive_copy_deinit(struct archive_copy *c);
 
 /* Complete a run that was interrupted after its commit. Call this before restoring from any archive
  * that may be a copy. It writes nothing if there is no such run.
- *   Errors   those of objstore */
-TC_MUST_USE tc_err archive_copy_finish(struct objstore *target);
+ *   Errors   TC_ECORRUPT  out_damage, which may be NULL, names the object and the remedies
+ *            those of objstore */
+TC_MUST_USE tc_err archive_copy_finish(struct objstore *target, struct tc_buf *out_damage);
 
 #endif

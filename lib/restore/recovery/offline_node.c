@@ -50,8 +50,15 @@ bool offline_node_read_archive(struct offline_node *n, bool is_shared) {
 }
 
 bool offline_node_open_archive(struct offline_node *n, bool is_shared) {
-    return offline_node_read_archive(n, is_shared) &&
-           report_unreadable(n, archive_copy_finish(n->archive));
+    struct tc_buf damage = {0};
+    if (!offline_node_read_archive(n, is_shared))
+        return false;
+    const tc_err err = archive_copy_finish(n->archive, &damage);
+    if (err != TC_ECORRUPT)
+        return report_unreadable(n, err);
+    recovery_error(n->reporter, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&damage)));
+    tc_buf_deinit(&damage);
+    return false;
 }
 
 bool offline_node_lock(const struct offline_node *n) {

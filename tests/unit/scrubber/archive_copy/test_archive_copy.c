@@ -114,7 +114,7 @@ static bool target_has(const char *key) {
 /* Return the round that a restore would find. Every manifest must be of that round. */
 static uint64_t restorable_round(void) {
     uint64_t round = 0;
-    OK(archive_copy_finish(target.store));
+    OK(archive_copy_finish(target.store, /* out_damage= */ NULL));
     OK(restore_points_newest(target.store, &round));
     for (uint64_t group_id = 1; group_id <= GROUPS; group_id++) {
         struct archive_manifest m = {0};
@@ -141,15 +141,19 @@ static uint64_t rehearsed_round(void) {
     return round;
 }
 
+static void restart_target(void) {
+    sim_fs_crash(target.disk);
+    objstore_free(target.store);
+    OK(objstore_dir_open(sim_fs_fs(target.disk), "a", /* seed= */ 1, &target.store));
+}
+
 static void a_power_failure_at_any_step_leaves_one_of_the_two_points(void **state) {
     uint64_t outcomes[3] = {0};
     for (uint64_t step = 0, finished = 0; !finished; step++) {
         open_both(state);
         sim_fs_crash_after(target.disk, step);
         finished = COPY(.prunes = true) == TC_OK;
-        sim_fs_crash(target.disk);
-        objstore_free(target.store);
-        OK(objstore_dir_open(sim_fs_fs(target.disk), "a", /* seed= */ 1, &target.store));
+        restart_target();
         if (step % 2 == 0 || finished) { /* otherwise the next run cleans up */
             const uint64_t round = rehearsed_round();
             assert_int_equal(restorable_round(), round);
@@ -281,15 +285,31 @@ static void damage_in_a_discarded_history_is_no_defect(void **state) {
     assert_int_equal(restorable_round(), 2);
 }
 
-static void verification_replaces_a_damaged_staged_object(void **state) {
-    (void)state;
-    char key[OBJSTORE_KEY_BYTES_MAX] = "copy/staged/earlier/";
-    archive_manifest_key(1, 2, key + strlen(key));
-    OK(objstore_put(target.store, key, TC_SLICE_LIT("other bytes")));
-    OK(objstore_put(target.store, "copy/committed", TC_SLICE_LIT("earlier")));
-    assert_int_equal(COPY(0), TC_ECORRUPT);
-    OK(COPY(.verifies = true));
-    assert_int_equal(restorable_round(), 2);
+static void a_damaged_update_and_its_interrupted_repair_leave_a_point(void **state) {
+    for (uint64_t step = 0, finished = 0; !finished; step++) {
+        char key[OBJSTORE_KEY_BYTES_MAX] = "copy/staged/earlier/", *name = key + strlen(key);
+        struct tc_buf manifest = {0}, why = {0};
+        open_both(state);
+        archive_manifest_key(1, 2, name);
+        OK(objstore_get(source.store, name, &manifest));
+        OK(objstore_put(target.store, key, tc_buf_slice(&manifest)));
+        archive_manifest_key(2, 2, name);
+        OK(objstore_put(target.store, key, TC_SLICE_LIT("other bytes")));
+        OK(objstore_put(target.store, "copy/committed", TC_SLICE_LIT("earlier")));
+        assert_int_equal(COPY(0), TC_ECORRUPT);
+        sim_fs_crash_after(target.disk, step);
+        finished = COPY(.verifies = true) == TC_OK;
+        restart_target();
+        if (archive_copy_finish(target.store, &why) != TC_OK) {
+            assert_non_null(memmem(why.data, why.len, key, strlen(key)));
+            OK(objstore_remove(target.store, "copy/committed"));
+        }
+        assert_in_range(restorable_round(), 1 + finished, 2);
+        assert_true(COPY(0) == TC_OK && restorable_round() == 2);
+        tc_buf_deinit(&manifest);
+        tc_buf_deinit(&why);
+        close_both(state);
+    }
 }
 
 static void verification_repairs_the_copy(void **state) {
@@ -467,7 +487,7 @@ int main(void) {
         TEST(only_a_gap_before_the_point_is_a_defect),
         TEST(damage_in_a_discarded_history_is_no_defect),
         TEST(verification_repairs_the_copy),
-        TEST(verification_replaces_a_damaged_staged_object),
+        cmocka_unit_test(a_damaged_update_and_its_interrupted_repair_leave_a_point),
         TEST(a_group_is_pruned_35_days_after_its_manifest),
         TEST(only_a_copy_of_this_source_is_changed),
         TEST(an_overtaken_run_commits_nothing),
