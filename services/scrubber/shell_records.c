@@ -66,11 +66,10 @@ static tc_err read_plans(struct records *r) {
 }
 
 tc_err records_read(struct records *r, struct catalog *c) {
-    struct tc_arena arena;
+    struct tc_arena arena = {0};
     uint64_t now_ns = daemon_now_ns();
     retention_deinit(&r->retention);
     r->read_ns = 0;
-    tc_arena_init(&arena, RECORDS_BYTES_MAX);
     tc_err err = read_level(r, c, &arena);
     if (err == TC_OK)
         err = read_retention(r, c, &arena);

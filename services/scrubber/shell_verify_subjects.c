@@ -62,7 +62,6 @@ static void add_backups(struct round *r, const struct catalog_records *backups) 
 static void add_window(struct round *r, Tercet__Pb__TableDescriptor *d, struct tc_map *checks) {
     Tercet__Pb__WindowCheck none = TERCET__PB__WINDOW_CHECK__INIT;
     char *name = tc_arena_alloc(&r->arena, NAME_BYTES);
-    TC_ASSERT(name != NULL);
     (void)snprintf(name, NAME_BYTES, "%020" PRIu64, d->table_id);
     struct subject *s = &r->subjects[r->count++];
     const struct system_record *last = tc_map_del(checks, tc_slice_str(name));
@@ -106,7 +105,6 @@ static int by_due(const void *a, const void *b) {
 tc_err verify__begin(struct round *r) {
     struct catalog_records backups = {0}, tables = {0}, checks = {0};
     catalog_discover(&r->work->catalog, 0);
-    tc_arena_init(&r->arena, RECORDS_BYTES_MAX);
     TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_BACKUP, &r->arena, &backups));
     TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_WINDOW, &r->arena, &checks));
     TC_TRY(catalog_read(&r->work->catalog, SYSTEM_KIND_TABLE, &r->arena, &tables));

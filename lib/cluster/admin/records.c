@@ -63,7 +63,6 @@ static tc_err read_placement(struct records *r) {
 
 tc_err records_open(struct records *r, struct cluster *c, const struct groups *g) {
     *r = (struct records){0};
-    tc_arena_init(&r->arena, RECORDS_ARENA_BYTES_MAX);
     const struct group *system = groups_find(g, SYSTEM_GID);
     if (system == NULL)
         return TC_EUNAVAILABLE;
