@@ -22,6 +22,7 @@ static tc_err add_record(void *user, struct tc_slice key, struct tc_slice item) 
         return TC_OK;
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, r.data.len, r.data.data);
+    p->has_damaged_table |= d == NULL;
     if (d)
         tc_buf_append(&p->tables, &d, sizeof d);
     return TC_OK;
@@ -376,8 +377,10 @@ tc_err restore_history_items(struct restore_history *p, uint64_t table_id,
                              restore_history_visit *visit, void *user, struct tc_buf *ret_why) {
     const Tercet__Pb__TableDescriptor *d = restore_history_table(p, table_id);
     if (d == NULL || (p->backup && d != p->backup->table)) {
-        tc_buf_append_str(ret_why, "the table did not exist at the restore point");
-        return TC_ENOTFOUND;
+        tc_buf_printf(ret_why, "%s at the restore point",
+                      p->has_damaged_table ? "a table record is damaged"
+                                           : "the table did not exist");
+        return p->has_damaged_table ? TC_ECORRUPT : TC_ENOTFOUND;
     }
     if (d->global && d->global->incomplete) {
         tc_buf_append_str(ret_why,

@@ -16,6 +16,7 @@ struct restore_history {
     struct tc_buf tables;      /* Tercet__Pb__TableDescriptor *[] */
     bool lost_ancestor_is_gap; /* as in lineage_config */
     bool has_tables;           /* the system tables have been read */
+    bool has_damaged_table;    /* so a table that is not in `tables` may have existed */
     uint64_t format_level;     /* at the restore point, if has_tables is set */
     bool reads_ahead;
     uint64_t requested_ms;            /* see restore_history_require_complete; 0: no check */

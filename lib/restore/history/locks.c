@@ -117,7 +117,9 @@ static tc_err read_primaries(struct restore_history *p, struct primaries *h, uin
     if (restore_history_table(p, h->table_id) == NULL)
         TC_TRY(restore_history__read_tables(p, ret_why));
     const Tercet__Pb__TableDescriptor *d = restore_history_table(p, h->table_id);
-    tc_err err = d ? restore_history__open_lineage(p, d, &m, ret_why) : TC_EEND;
+    if (d == NULL)
+        return p->has_damaged_table ? TC_ECORRUPT : TC_OK;
+    tc_err err = restore_history__open_lineage(p, d, &m, ret_why);
     if (m)
         lineage_filter(m, holds_primary_key, h);
     while (err == TC_OK && (err = lineage_next(m, &rows, ret_why)) == TC_OK)

@@ -275,6 +275,21 @@ static void a_write_that_is_assumed_is_reported_with_the_item_before(void **stat
     restore_history_close(history);
 }
 
+static void a_damaged_table_record_is_not_a_deleted_table(void **state) {
+    struct rig *r = *state;
+    char name[8];
+    snprintf(name, sizeof name, "t%u", (unsigned)OTHER);
+    put_record(r, &(struct system_record){TC_SLICE_LIT(SYSTEM_KIND_TABLE), tc_slice_str(name), 2,
+                                          TC_SLICE_LIT("\xff")});
+    put(r, r->group, 'a', "1");
+    lock(r, 'a', "2", 5);
+    uint64_t at_ms = decide(r, "a", 5);
+    r->archive.now_ms++;
+    release_lock(r, r->group, 'a', "2");
+    expect(r, at_ms, TABLE, "a=2 ");
+    assert_int_equal(read_at(r, at_ms, OTHER), TC_ECORRUPT);
+}
+
 static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {
     struct rig *r = *state;
     lock(r, 'a', "2", 5);
@@ -343,6 +358,7 @@ int backup_tests(void) {
         BOTH(an_outcome_that_was_deleted_unarchived_still_counts),
         BOTH(a_lock_that_outlives_its_primary_does_not_prevent_a_restore),
         BOTH(a_sealed_primary_is_not_taken_for_a_deleted_one),
+        BOTH(a_damaged_table_record_is_not_a_deleted_table),
         BOTH(an_outcome_that_no_log_shows_is_not_guessed),
     };
     return cmocka_run_group_tests_name("backups", tests, NULL, NULL);
