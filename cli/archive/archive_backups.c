@@ -81,16 +81,12 @@ static void add_check(struct records *records, const struct system_record *r,
 
 static void add_window(struct records *records, const struct system_record *r,
                        struct restorables *list) {
-    Tercet__Pb__TableDescriptor *d =
-        tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data);
-    if (d == NULL)
-        return;
-    if (d->recovery)
-        list->at[list->count++] = (struct restorable){.table_id = d->table_id,
+    Tercet__Pb__TableDescriptor *d;
+    if (catalog_decode_table(r, &records->arena, &d) != TC_OK || d->recovery)
+        list->at[list->count++] = (struct restorable){.table_id = d ? d->table_id : 0,
                                                       .table = copy_to_arena(records, r->name),
-                                                      .state = "untested",
-                                                      .damage = ""};
-    tercet__pb__table_descriptor__free_unpacked(d, NULL);
+                                                      .state = d ? "untested" : "DAMAGED",
+                                                      .damage = d ? "" : "invalid table record"};
 }
 
 tc_err restorables_read(struct records *records, struct restorables *ret_list) {

@@ -14,14 +14,6 @@ struct subject {
     bool json;
 };
 
-static Tercet__Pb__TableDescriptor *read_table(const struct records *r, struct tc_slice name) {
-    for (size_t i = 0; i < r->tables.count; i++)
-        if (tc_slice_eq(r->tables.at[i].name, name))
-            return tercet__pb__table_descriptor__unpack(NULL, r->tables.at[i].data.len,
-                                                        r->tables.at[i].data.data);
-    return NULL;
-}
-
 static void print_list(struct hot_reports reports, const struct hot_subject *s, bool throttled,
                        bool items) {
     struct hot_list l = hot_keys_collect(reports, s, throttled, items);
@@ -98,15 +90,21 @@ static int print_subject(struct cluster *c, const struct subject *s) {
 int hot_keys_print(struct cluster *c, const struct records *records, const char *name, bool json) {
     struct subject s = {.name = name, .json = json};
     struct tc_slice index = tc_slice_str(name), table = tc_slice_cut(&index, '/');
-    Tercet__Pb__TableDescriptor *d = read_table(records, table);
+    Tercet__Pb__TableDescriptor *d = NULL;
+    struct tc_arena arena = {0};
+    tc_err err = TC_ENOTFOUND;
+    for (size_t i = 0; i < records->tables.count; i++)
+        if (tc_slice_eq(records->tables.at[i].name, table))
+            err = catalog_decode_table(&records->tables.at[i], &arena, &d);
     int code = 1;
-    if (!hot_keys_find_subject(d, index, &s.hot))
+    if (err == TC_ECORRUPT)
+        fprintf(stderr, "tercet: the record of table '%.*s' is damaged\n", TC_SLICE_ARGS(table));
+    else if (!hot_keys_find_subject(d, index, &s.hot))
         fprintf(stderr, "tercet: there is no table or global index %s\n", name);
     else if (s.hot.mode == TERCET__PB__INSIGHTS_MODE__INSIGHTS_OFF)
         code = report_insights_disabled(&s, (const char *)index.data);
     else
         code = print_subject(c, &s);
-    if (d)
-        tercet__pb__table_descriptor__free_unpacked(d, NULL);
+    tc_arena_deinit(&arena);
     return code;
 }

@@ -84,10 +84,10 @@ static int list_triggers(const struct catalog_records *all, bool json) {
 
 /* Without its endpoint, a Kinesis destination would stay ACTIVE and deliver nothing. */
 static bool check_unused(const struct catalog_records *records, const char *name) {
-    bool used = false;
     struct tc_arena arena = {0};
     struct catalog_tables tables;
-    if (catalog_decode_tables(records, &arena, &tables) != TC_OK)
+    bool used = catalog_decode_tables(records, &arena, &tables) != TC_OK; /* it may be */
+    if (tables.damaged)
         fprintf(stderr, "tercet trigger: the record of table '%s' is damaged\n", tables.damaged);
     for (size_t i = 0; i < tables.count && !used; i++) {
         const Tercet__Pb__TableDescriptor *d = tables.at[i];

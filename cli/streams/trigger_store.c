@@ -40,7 +40,9 @@ static bool choose_stream(const struct view *v, Tercet__Pb__TriggerRecord *d) {
     Tercet__Pb__TableDescriptor *table =
         r ? tercet__pb__table_descriptor__unpack(NULL, r->data.len, r->data.data) : NULL;
     if (table == NULL)
-        return fail("there is no table '%s'; `tercet tables` lists them", d->table);
+        return fail(r ? "the record of table '%s' is damaged"
+                      : "there is no table '%s'; `tercet tables` lists them",
+                    d->table);
     bool enabled = false;
     for (size_t i = 0; i < table->n_captures; i++) {
         const Tercet__Pb__Capture *c = table->captures[i];
