@@ -274,9 +274,8 @@ void *api_decode(struct api_decoder *d, const struct api_op_info *op, struct tc_
         if (err != TC_OK)
             err = api__json_fail(d, err, "");
     }
-    if (err == TC_OK && report_collected_errors(d, op, input) &&
-        (op->check == NULL || op->check(d, input)) && api__check_placeholder_fault(d) &&
-        api__check_nul(d))
+    if (err == TC_OK && report_collected_errors(d, op, input) && op->check(d, input) &&
+        api__check_placeholder_fault(d) && api__check_nul(d))
         return input;
     TC_ASSERT(d->error != API_OK);
     return NULL;
