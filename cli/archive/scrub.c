@@ -167,7 +167,8 @@ static bool find_missing(struct cluster *c, uint64_t **ret_group_ids, size_t *re
     struct groups groups;
     (void)cluster_request_reports(c);
     groups_of(c, &groups);
-    const bool is_known = recover_find_missing(c, &groups, ret_group_ids, ret_count);
+    const bool is_known =
+        recover_find_missing(c, &groups, ret_group_ids, ret_count, /* damaged= */ NULL);
     groups_free(&groups);
     return is_known;
 }

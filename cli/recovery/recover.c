@@ -49,13 +49,14 @@ static void print_children(const struct recovery *r) {
     recover_print_groups(r);
 }
 
-static bool refresh_gone(struct recover_job *j) {
+static bool refresh_gone(struct recover_job *j, struct tc_buf *damaged) {
     struct groups now = {0};
     if (cluster_request_reports(j->recovery.cluster) == 0)
         return false;
     groups_of(j->recovery.cluster, &now);
     free(j->gone);
-    const bool is_known = recover_find_missing(j->recovery.cluster, &now, &j->gone, &j->gone_count);
+    const bool is_known =
+        recover_find_missing(j->recovery.cluster, &now, &j->gone, &j->gone_count, damaged);
     groups_free(&now);
     return is_known;
 }
@@ -63,17 +64,22 @@ static bool refresh_gone(struct recover_job *j) {
 /* Replaces the reports that j->recovery.groups points into. */
 static bool wait_for_catalog(struct recover_job *j) {
     const uint64_t until_ms = posix_mono_ms() + CATALOG_PATIENCE_MS;
-    while (!refresh_gone(j)) {
-        if (posix_mono_ms() >= until_ms) {
-            recovery_error(&reporter,
-                           "cannot check for groups that have lost all replicas, because the "
-                           "catalog cannot be read; run this command again. If a table record is "
-                           "damaged, `tercet tables` names it");
-            return false;
-        }
+    struct tc_buf damaged = {0};
+    bool is_known;
+    while (!(is_known = refresh_gone(j, &damaged)) && damaged.len == 0 &&
+           posix_mono_ms() < until_ms)
         posix_sleep_ms(CATALOG_PAUSE_MS);
-    }
-    return true;
+    if (damaged.len > 0)
+        recovery_error(&reporter,
+                       "cannot check all groups and transactions: see "
+                       "docs/runbooks/lost-quorum.md#if-a-table-record-is-damaged. The records of "
+                       "these tables are damaged: %.*s",
+                       TC_SLICE_ARGS(tc_buf_slice(&damaged)));
+    else if (!is_known)
+        recovery_error(&reporter, "cannot check for groups that have lost all replicas, because "
+                                  "the catalog cannot be read; run this command again");
+    tc_buf_deinit(&damaged);
+    return is_known;
 }
 
 /* Returns true if the catalog can be read, and some node has each group that it names. */
@@ -300,11 +306,13 @@ static int plan_and_apply(struct recover_job *j) {
         return skip_ids(j);
     if (options.refill)
         return refill(j);
-    const bool is_listed =
-        recover_find_missing(j->recovery.cluster, &j->recovery.groups, &j->gone, &j->gone_count);
+    const bool is_listed = recover_find_missing(j->recovery.cluster, &j->recovery.groups, &j->gone,
+                                                &j->gone_count, /* damaged= */ NULL);
     if (!recover_plan_make(j->recovery.cluster, &j->recovery.groups, &j->recovery.options,
                            &j->recovery.plan))
         return 2;
+    if (options.apply && options.without_archive)
+        recover_refill_remind(&j->recovery.plan, &reporter);
     if (j->recovery.plan.count == 0) {
         const bool ids_are_safe = finish_earlier_apply(&j->recovery);
         const bool is_known = is_listed || wait_for_catalog(j);

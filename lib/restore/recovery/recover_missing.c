@@ -17,10 +17,13 @@ static void add_groups(Tercet__Pb__TableStatus status, const uint64_t *group_ids
         tc_buf_append(&out->active, group_ids, count * sizeof *group_ids);
 }
 
-static void add_table(struct tc_slice data, struct recover_listing *out) {
+static void add_table(const struct system_record *record, struct recover_listing *out) {
     Tercet__Pb__TableDescriptor *d =
-        tercet__pb__table_descriptor__unpack(NULL, data.len, data.data);
+        tercet__pb__table_descriptor__unpack(NULL, record->data.len, record->data.data);
     if (d == NULL) {
+        if (out->damaged.len > 0)
+            tc_buf_append(&out->damaged, ", ", 2);
+        tc_buf_append(&out->damaged, record->name.data, record->name.len);
         out->is_unknown = true;
         return;
     }
@@ -36,17 +39,18 @@ void recover_list_groups(struct cluster *c, const struct groups *g, struct recov
     out->is_unknown = records_open(&r, c, g) != TC_OK;
     if (!out->is_unknown)
         for (size_t i = 0; i < r.tables.count; i++)
-            add_table(r.tables.at[i].data, out);
+            add_table(&r.tables.at[i], out);
     records_close(&r);
 }
 
 void recover_listing_deinit(struct recover_listing *l) {
     tc_buf_deinit(&l->active);
     tc_buf_deinit(&l->creating);
+    tc_buf_deinit(&l->damaged);
 }
 
 bool recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **ret_group_ids,
-                          size_t *ret_count) {
+                          size_t *ret_count, struct tc_buf *damaged) {
     struct recover_listing listing = {0};
     const uint64_t system = SYSTEM_GID;
     size_t count = 0;
@@ -59,6 +63,8 @@ bool recover_find_missing(struct cluster *c, const struct groups *g, uint64_t **
     for (size_t i = 0; *ret_group_ids && i < listing.active.len / sizeof *listed; i++)
         if (groups_find(g, listed[i]) == NULL)
             (*ret_group_ids)[count++] = listed[i];
+    if (damaged)
+        tc_buf_append(damaged, listing.damaged.data, listing.damaged.len);
     recover_listing_deinit(&listing);
     *ret_count = count;
     return *ret_group_ids && !listing.is_unknown;

@@ -46,7 +46,8 @@ struct recover_plan {
 struct recover_listing {
     struct tc_buf active;
     struct tc_buf creating;
-    bool is_unknown; /* the catalog, or a table record in it, could not be read */
+    struct tc_buf damaged; /* the names of undecodable table records, separated by commas */
+    bool is_unknown;       /* the catalog, or a table record in it, could not be read */
 };
 
 /* Make a recovery plan. If a name in o->lost is unknown, or refers to a node or disk that is not
@@ -60,9 +61,10 @@ void recover_listing_deinit(struct recover_listing *l);
 /* List the groups that are in the catalog but have no replica on any reporting storage node, and
  * count them. If the system group is missing, it is the only group listed, because it
  * holds the catalog. Returns false if it cannot be read in full. The caller always frees
- * *ret_group_ids. */
+ * *ret_group_ids. The names of undecodable table records are appended to `damaged`, if given. */
 TC_MUST_USE bool recover_find_missing(struct cluster *c, const struct groups *g,
-                                      uint64_t **ret_group_ids, size_t *ret_count);
+                                      uint64_t **ret_group_ids, size_t *ret_count,
+                                      struct tc_buf *damaged);
 bool recover_plan_possible(const struct recover_plan *p);
 /* Return the time up to which all groups of the plan are complete, or 0 if that is unknown. */
 uint64_t recover_oldest_ms(const struct recover_plan *p);
@@ -90,6 +92,11 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
  * after reporting an error. ret_count, which may be NULL, receives the number of tables. */
 bool recover_refill(struct cluster *c, const struct groups *g, const struct recover_plan *plan,
                     const struct recovery_reporter *reporter, size_t *ret_count);
+/* Unless the plan includes the system group, tell the operator how to finish an earlier run that
+ * recovered it. Nothing records whether that run marked the tables, and a needless fill would make
+ * them unavailable and replace their streams. */
+void recover_refill_remind(const struct recover_plan *plan,
+                           const struct recovery_reporter *reporter);
 
 /* Report the backups, exports and restores that have yet to read their tables. */
 void recover_report_jobs(struct cluster *c, const struct groups *g,

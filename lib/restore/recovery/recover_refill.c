@@ -81,3 +81,12 @@ bool recover_refill(struct cluster *c, const struct groups *g, const struct reco
         *ret_count = m.count;
     return err == TC_OK;
 }
+
+void recover_refill_remind(const struct recover_plan *plan,
+                           const struct recovery_reporter *reporter) {
+    if (plan->count > 0 && plan->at[0].group->group_id == SYSTEM_GID)
+        return;
+    recovery_note(reporter, "If an earlier --without-archive --apply included the system group and "
+                            "did not finish, run `tercet recover --refill`. This run covers only "
+                            "the global tables that are in its own plan");
+}

@@ -179,14 +179,37 @@ tc_err __wrap_records_open(struct records *r, struct cluster *c, const struct gr
 static void an_unreadable_catalog_does_not_show_that_no_group_is_missing(void **state) {
     (void)state;
     const struct groups groups = {.at = &(struct group){.group_id = SYSTEM_GID}, .count = 1};
+    struct tc_buf damaged = {0};
     uint64_t *ids = NULL;
     size_t count = 0;
-    assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count));
+    assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count, &damaged));
     free(ids);
-    only_table = &(struct system_record){.data = TC_SLICE_LIT("\xff")};
-    assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count));
+    assert_int_equal(damaged.len, 0);
+    only_table =
+        &(struct system_record){.name = TC_SLICE_LIT("orders"), .data = TC_SLICE_LIT("\xff")};
+    assert_false(recover_find_missing(/* c= */ NULL, &groups, &ids, &count, &damaged));
     free(ids);
+    assert_true(tc_slice_eq(tc_buf_slice(&damaged), TC_SLICE_LIT("orders")));
+    tc_buf_deinit(&damaged);
     only_table = NULL;
+}
+
+static void count_reminder(void *user, bool is_error, const char *text) {
+    *(size_t *)user += !is_error && strstr(text, "tercet recover --refill") != NULL;
+}
+
+static void a_plan_without_the_system_group_mentions_the_refill(void **state) {
+    (void)state;
+    size_t count = 0;
+    const struct recovery_reporter reporter = {.message = count_reminder, .user = &count};
+    struct group group = {.group_id = SYSTEM_GID};
+    const struct recover_plan plan = {.at = &(struct recover_group){.group = &group}, .count = 1};
+    recover_refill_remind(&plan, &reporter);
+    assert_int_equal(count, 0);
+    group.group_id = GID;
+    recover_refill_remind(&plan, &reporter);
+    recover_refill_remind(&(struct recover_plan){0}, &reporter);
+    assert_int_equal(count, 2);
 }
 
 int main(void) {
@@ -201,6 +224,7 @@ int main(void) {
         cmocka_unit_test_setup(a_replica_that_has_lost_its_promises_is_no_voter, reset),
         cmocka_unit_test_setup(a_quorum_of_log_replicas_must_be_restored, reset),
         cmocka_unit_test(an_unreadable_catalog_does_not_show_that_no_group_is_missing),
+        cmocka_unit_test(a_plan_without_the_system_group_mentions_the_refill),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
