@@ -2,6 +2,7 @@
 # is a list of its files and of the modules it may link.
 
 option(TERCET_FUZZ "build fuzz targets with libFuzzer (clang)" OFF)
+option(TERCET_COVERAGE "adapt the suite simulator to the flags of the coverage preset" OFF)
 set(TERCET_SANITIZE "" CACHE STRING "sanitizers for every target, e.g. address,undefined or thread")
 
 set(TC_WARNINGS -Wall -Wextra -Wpedantic -Werror -Wconversion -Wshadow -Wswitch-enum -Wvla

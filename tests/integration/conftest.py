@@ -86,6 +86,8 @@ class Cluster:
 
     def discard(self):
         """Kill the daemons and delete their data. A graceful stop takes up to 20 s if the test has left no quorum."""
+        if os.environ.get("TERCET_TEST_CLEAN_EXIT") == "1":  # a killed daemon writes no coverage counters
+            self.down()
         with contextlib.suppress(json.JSONDecodeError, ProcessLookupError):  # down() stops whatever remains
             for daemon in self.ps():
                 if daemon["running"]:

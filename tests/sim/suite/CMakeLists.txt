@@ -12,11 +12,15 @@ set(suite_kinds storage 9 memds 3 gac 3 router 4 archiver 3 scrubber 3 autoadmin
 set(suite_objects)
 set(suite_externs "")
 set(suite_rows "")
+if(TERCET_COVERAGE)
+    set(suite_script -T ${CMAKE_CURRENT_SOURCE_DIR}/counters.ld)
+    set_source_files_properties(tool/main.c PROPERTIES COMPILE_DEFINITIONS SUITE_COVERAGE)
+endif()
 
 # Link a program's objects once, and make `count` copies that differ only in two names.
 function(suite_images kind count target objects)
     set(whole ${CMAKE_CURRENT_BINARY_DIR}/suite_${kind}.all)
-    add_custom_command(OUTPUT ${whole} COMMAND ${CMAKE_LINKER} -r -o ${whole} ${objects}
+    add_custom_command(OUTPUT ${whole} COMMAND ${CMAKE_LINKER} -r ${suite_script} -o ${whole} ${objects}
         DEPENDS ${target} ${objects} COMMAND_EXPAND_LISTS VERBATIM)
     foreach(slot RANGE 1 ${count})
         set(name suite_${kind}_${slot})
@@ -147,7 +151,7 @@ foreach(flavor "" "_mutant")
 endforeach()
 set_source_files_properties(${suite_objects} PROPERTIES EXTERNAL_OBJECT ON GENERATED ON)
 target_compile_definitions(tercet-sim-suite_mutant PRIVATE TC_MUTANTS)
-if(TERCET_SANITIZE) # only the release build runs these mutants
+if(TERCET_SANITIZE OR TERCET_COVERAGE) # only the release build runs these mutants
     set_target_properties(tercet-sim-suite_mutant suite_router_mutants suite_archive_mutants
         PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

@@ -65,6 +65,15 @@ static int print_usage(FILE *to, int code) {
     return code;
 }
 
+/* _Exit() skips the destructor that writes gcov's counters, so call it directly. The public
+ * __gcov_dump() would lock a mutex, and mutexes are simulated in this program. */
+static void dump_counters(void) {
+#ifdef SUITE_COVERAGE
+    extern void __gcov_exit(void);
+    __gcov_exit();
+#endif
+}
+
 /* Run a seed in a child process, because killed daemons cannot free their memory. Return false
  * if the child crashed. */
 static bool run_child(const struct options *o, uint64_t seed, bool trace,
@@ -81,6 +90,7 @@ static bool run_child(const struct options *o, uint64_t seed, bool trace,
         if (write(pipes[1], &r, sizeof r) != (ssize_t)sizeof r)
             _Exit(1);
         probes_write(pipes[1]);
+        dump_counters();
         _Exit(0);
     }
     close(pipes[1]);
