@@ -26,6 +26,12 @@ class Cluster:
     def compose(self, *arguments):
         return run(self.directory / "compose.sh", "--profile", "balanced", *arguments, env=self.env)
 
+    def down(self, *options):
+        """Docker 20.10 can miscount a network's endpoints and then refuses to remove it (moby/moby issue 42119)."""
+        done = attempt(self.directory / "compose.sh", "--profile", "balanced", "down", *options, env=self.env)
+        assert done.returncode == 0 or "has active endpoints" in done.stderr, done.stderr
+        assert self.containers() == []
+
     def scale(self, service, count):
         self.compose("up", "-d", "--no-deps", "--scale", f"{service}={count}", service)
         assert len(self.containers(service)) == count

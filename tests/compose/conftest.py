@@ -29,4 +29,4 @@ def cluster(tmp_path_factory):
     cluster = Cluster(directory)
     yield cluster
     cluster.save_logs()
-    cluster.compose("down", "-v", "--remove-orphans")
+    cluster.down("-v", "--remove-orphans")

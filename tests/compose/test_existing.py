@@ -60,7 +60,7 @@ def test_volumes_of_the_released_compose_file(cluster):
     assert back_up_root_key(cluster) in cluster.compose("exec", "-T", "archiver-a", "tercet", "encryption", "status")
 
     cluster.scale_storage("a", 2)  # with the released certificate
-    cluster.compose("down")
+    cluster.down()
     cluster.compose("up", "-d")
     assert "storage-a-2" in cluster.healthy_nodes()
     load.check_ledger()
