@@ -11,11 +11,15 @@ from manual import B2, CERTIFICATES, GUIDE, SCALING, SUCCESSOR, A, B, C, assert_
 FAILOVER_S = 30
 
 
-def test_install(datacenter, ledger):
-    follow(datacenter, GUIDE, "Check the health")
+def assert_every_role_runs_twice(datacenter):
     roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
     packaged = {path.name.removeprefix("tercet-") for path in datacenter.work.glob("package/usr/bin/tercet-*")}
     assert set(roles) == packaged - {"replicator"} and all(roles.count(role) >= 2 for role in roles)
+
+
+def test_install(datacenter, ledger):
+    follow(datacenter, GUIDE, "Check the health")
+    assert_every_role_runs_twice(datacenter)
     assert datacenter.ssh(A, "tercet health").stdout == "ready\n"
     assert datacenter.ssh(A, "stat -c %U /proc/$(systemctl show --value -p MainPID tercet@router)/task").stdout == "tercet\n"
     assert datacenter.ssh(A, "runuser -u nobody -- cat /etc/tercet/node.key").returncode != 0
@@ -90,8 +94,7 @@ def test_the_first_machine_is_lost(datacenter, ledger):
 def test_replace_the_first_machine(datacenter, ledger):
     datacenter.boot(SUCCESSOR)
     follow(datacenter, SCALING, "Replace a lost machine")
-    roles = [d["role"] for d in assert_healthy(datacenter)["daemons"]]
-    assert len(set(roles)) == 11 and all(roles.count(role) >= 2 for role in roles)
+    assert_every_role_runs_twice(datacenter)
     ledger.check_backup(SUCCESSOR)
     ledger.check(SUCCESSOR)
 
