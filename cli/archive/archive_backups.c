@@ -187,10 +187,10 @@ int restorables_delete_backup(struct records *records, const char *arn) {
     if (id == NULL)
         return 1;
     if (is_being_restored(records, id)) {
-        fprintf(
-            stderr,
-            "tercet: a table is being restored from backup %s; try again when that has finished\n",
-            id);
+        fprintf(stderr,
+                "tercet: a table is being restored from backup %s, or has a damaged record; see "
+                "`tercet tables`\n",
+                id);
         return 1;
     }
     tc_err err = catalog_delete(&records->catalog, SYSTEM_KIND_BACKUP, found.name, found.version);

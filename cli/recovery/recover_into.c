@@ -89,6 +89,11 @@ static int restore_all_groups(struct restore *r) {
         return 1;
     for (size_t i = 0; i < restore_groups_table_count(&r->groups); i++)
         (void)restore_groups_restore_table(&r->groups, restore_groups_table(&r->groups, i));
+    if (r->groups.damaged.len > 0) {
+        printf("Tables with damaged records are not restored: %.*s\n",
+               TC_SLICE_ARGS(tc_buf_slice(&r->groups.damaged)));
+        r->failed += r->to.group_id_count == 0;
+    }
     if (r->done + r->failed < r->to.group_id_count)
         return usage_error("--group names a group that is not in the archived system tables");
     printf(

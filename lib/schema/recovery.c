@@ -17,7 +17,7 @@ bool schema_is_restoring_from(struct tc_slice table_record, struct tc_slice back
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, table_record.len, table_record.data);
     if (d == NULL)
-        return false;
+        return true;
     bool restoring = schema_is_filling(d) &&
                      d->source->kind == TERCET__PB__SOURCE_KIND__SOURCE_BACKUP &&
                      tc_slice_eq(tc_slice_str(d->source->record), backup_id);

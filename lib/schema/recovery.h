@@ -14,7 +14,7 @@ uint64_t schema_window_start_ms(const Tercet__Pb__TableDescriptor *d, uint64_t n
 bool schema_is_filling(const Tercet__Pb__TableDescriptor *d);
 
 /* Return true if the table is being restored from this backup, which must therefore be kept.
- *   table_record   a packed TableDescriptor; the result is false if it cannot be unpacked */
+ *   table_record   a packed TableDescriptor; the result is true if it cannot be unpacked */
 bool schema_is_restoring_from(struct tc_slice table_record, struct tc_slice backup_id);
 
 #endif

@@ -39,15 +39,12 @@ static uint64_t mono_ms(void *user) {
 /* Read the table's record and find the replicators. Return NULL on failure. */
 static const Tercet__Pb__TableDescriptor *read_table(struct work *w, const char *name) {
     struct peers *p = &w->peers;
-    struct system_record record;
-    tc_err err =
-        catalog_get(&w->catalog, SYSTEM_KIND_TABLE, tc_slice_str(name), &p->arena, &record);
+    Tercet__Pb__TableDescriptor *d;
+    tc_err err = catalog_get_table(&w->catalog, name, &p->arena, &d);
     if (err == TC_OK)
         err = catalog_replicators_find(&w->catalog, &p->arena, &p->replicators);
     catalog_disconnect(&w->catalog);
-    if (err != TC_OK)
-        return NULL;
-    return proto_arena_unpack(&p->arena, &tercet__pb__table_descriptor__descriptor, record.data);
+    return err == TC_OK ? d : NULL;
 }
 
 /* An invited member has no replica yet. */

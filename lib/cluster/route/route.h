@@ -83,7 +83,7 @@ struct route_table {
 void route_table_unref(struct route_table *t);
 
 /* A lookup of a table by name. `done` receives TC_OK and a reference to the table, or TC_ENOTFOUND,
- * or TC_EUNAVAILABLE. */
+ * TC_ECORRUPT or TC_EUNAVAILABLE. */
 struct route_find {
     struct tc_slice name; /* must stay valid until `done` is called */
     uint64_t deadline_ns; /* 0: best effort; asks only memds, once, and not while that is failing */

@@ -125,7 +125,8 @@ static void on_system_group_response(struct route_call *c, tc_err err,
         route__table_forget(r, f->name);
     pthread_mutex_unlock(&r->lock);
     if (err == TC_OK && table == NULL)
-        err = TC_ENOTFOUND;
+        err = !d && reply && ((const Tercet__Pb__ItemReply *)reply)->found ? TC_ECORRUPT
+                                                                           : TC_ENOTFOUND;
     finish_find(r, f, err, table);
 }
 

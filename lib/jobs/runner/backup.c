@@ -217,9 +217,13 @@ static void salvage_backup(struct jobs *j, struct job_record *r,
 bool jobs__delete_unused_backup(struct jobs *j, const struct job_record *r) {
     struct tc_arena arena = {0};
     struct catalog_records tables = {0};
-    struct catalog_tables intact; /* a damaged record may hide a restore */
+    struct catalog_tables intact = {0}; /* a damaged record may hide a restore */
     bool keep = catalog_read(&j->catalog, SYSTEM_KIND_TABLE, &arena, &tables) != TC_OK ||
                 catalog_decode_tables(&tables, &arena, &intact) != TC_OK;
+    if (intact.damaged)
+        DAEMON_WARN(j->config.log,
+                    "backups do not expire while a table record is damaged: table=%s",
+                    intact.damaged);
     for (size_t i = 0; i < tables.count && !keep; i++)
         keep = schema_is_restoring_from(tables.at[i].data, r->name);
     tc_arena_deinit(&arena);

@@ -14,8 +14,12 @@
 static tc_err add_record(void *user, struct tc_slice key, struct tc_slice item) {
     struct restore_history *p = user;
     struct system_record r;
-    if (index_key_kind(key) != INDEX_KIND_ITEM || system_decode(item, &r) != TC_OK)
+    if (index_key_kind(key) != INDEX_KIND_ITEM)
         return TC_OK;
+    if (system_decode(item, &r) != TC_OK) {
+        p->has_damaged_table |= system_key_is_of(key, SYSTEM_KIND_TABLE);
+        return TC_OK;
+    }
     if (tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_LEVEL)))
         p->format_level = r.version;
     if (!tc_slice_eq(r.kind, tc_slice_str(SYSTEM_KIND_TABLE)))

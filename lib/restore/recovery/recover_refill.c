@@ -17,6 +17,7 @@ struct marking {
     const struct recovery_reporter *reporter;
     uint64_t incarnation; /* the same for all tables, so that a retry finds the marked ones */
     uint64_t until_ms;
+    bool has_damaged;
     size_t count;
 };
 
@@ -33,8 +34,12 @@ static bool is_affected(const struct recover_plan *plan, const Tercet__Pb__Table
 
 static tc_err mark_table(struct marking *m, struct catalog *catalog,
                          const struct system_record *old, struct tc_arena *arena) {
-    Tercet__Pb__TableDescriptor *d =
-        proto_arena_unpack(arena, &tercet__pb__table_descriptor__descriptor, old->data);
+    Tercet__Pb__TableDescriptor *d;
+    if (catalog_decode_table(old, arena, &d) != TC_OK) /* must not hold up the other tables */
+        recovery_error(m->reporter,
+                       "cannot check whether %.*s needs a refill: its record is damaged",
+                       TC_SLICE_ARGS(old->name));
+    m->has_damaged |= d == NULL;
     if (d == NULL || !refill_applies_to(d) || !is_affected(m->plan, d) ||
         d->global->incarnation == m->incarnation)
         return TC_OK;
@@ -79,7 +84,7 @@ bool recover_refill(struct cluster *c, const struct groups *g, const struct reco
                        tc_err_text(err));
     if (ret_count)
         *ret_count = m.count;
-    return err == TC_OK;
+    return err == TC_OK && (plan != NULL || !m.has_damaged); /* a plan must still be applied */
 }
 
 void recover_refill_remind(const struct recover_plan *plan,

@@ -4,7 +4,6 @@
 #include "base/hash.h"
 #include "engine/archive/tails.h"
 #include "env/posix/millis.h"
-#include "proto/arena.h"
 #include "proto/bytes.h"
 #include "restore/recovery/offline_node.h"
 #include "restore/writer/writer.h"
@@ -84,17 +83,13 @@ static tc_err list_tables(struct recover_torn *r) {
     const tc_err err = records_open(&r->records, r->cluster, &groups);
     groups_free(&groups);
     TC_TRY(err);
-    s->tables = tc_arena_calloc(&r->records.arena, r->records.tables.count + 1, sizeof(void *));
-    for (size_t i = 0; s->tables && i < r->records.tables.count; i++) {
-        Tercet__Pb__TableDescriptor *d =
-            proto_arena_unpack(&r->records.arena, &tercet__pb__table_descriptor__descriptor,
-                               r->records.tables.at[i].data);
-        if (d == NULL)
-            return TC_ECORRUPT;
-        if (has_transactions(d))
-            s->tables[s->table_count++] = d;
-    }
-    return s->tables ? TC_OK : TC_ENOMEM;
+    struct catalog_tables all;
+    TC_TRY(catalog_decode_tables(&r->records.tables, &r->records.arena, &all));
+    s->tables = all.at;
+    for (size_t i = 0; i < all.count; i++)
+        if (has_transactions(all.at[i]))
+            s->tables[s->table_count++] = all.at[i];
+    return TC_OK;
 }
 
 /* The search ends at the local time. Entries of a log that is ahead of it would seem lost. */

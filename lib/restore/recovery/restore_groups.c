@@ -192,6 +192,10 @@ static bool report_lost(struct restore_groups *r, uint64_t group_id, const char 
 
 /* ---- the system tables */
 
+static void note_damaged(struct restore_groups *r, struct tc_slice name) {
+    tc_buf_printf(&r->damaged, "%s%.*s", r->damaged.len > 0 ? ", " : "", TC_SLICE_ARGS(name));
+}
+
 static void collect_record(struct restore_groups *r, const struct system_record *record) {
     struct tc_slice d = record->data;
     Tercet__Pb__Partition *p = NULL;
@@ -210,6 +214,8 @@ static void collect_record(struct restore_groups *r, const struct system_record 
     void *message = tercet__pb__table_descriptor__unpack(NULL, d.len, d.data);
     if (message)
         tc_buf_append(&r->tables, &message, sizeof message);
+    else
+        note_damaged(r, record->name);
 }
 
 /* The system group is written every few seconds, so its log ends about where the archive does. */
@@ -254,6 +260,9 @@ bool restore_groups_system(struct restore_groups *r) {
     while ((err = reference_next(from, &key, &item)) == TC_OK)
         if (system_decode(item, &record) == TC_OK)
             collect_record(r, &record);
+        else if (index_key_kind(tc_buf_slice(&key)) == INDEX_KIND_ITEM &&
+                 system_key_is_of(tc_buf_slice(&key), SYSTEM_KIND_TABLE))
+            note_damaged(r, TC_SLICE_LIT("(name unknown)"));
     tc_buf_deinit(&key);
     reference_free(from);
     if (err == TC_EEND)
@@ -368,5 +377,6 @@ void restore_groups_deinit(struct restore_groups *r) {
     tc_map_deinit(&r->listed);
     archive_positions_deinit(&r->positions);
     tc_buf_deinit(&r->tables);
+    tc_buf_deinit(&r->damaged);
     tc_buf_deinit(&r->identity_head);
 }

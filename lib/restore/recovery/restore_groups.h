@@ -54,6 +54,7 @@ struct restore_groups {
     /* The contents of the system tables, set by restore_groups_system. */
     struct tc_map partitions;    /* group id -> Tercet__Pb__Partition */
     struct tc_buf tables;        /* Tercet__Pb__TableDescriptor *[] */
+    struct tc_buf damaged;       /* names of undecodable tables, for the caller to report */
     struct tc_buf identity_head; /* a packed IdentityHead */
     struct tc_map listed;        /* private: see restore_groups_lists */
     uint64_t format_level;       /* 0: never raised */

@@ -284,6 +284,12 @@ bool restore__read_catalog(struct cluster_restore *j) {
 
 bool restore__load_tables(struct cluster_restore *j, uint64_t part) {
     clear_results(j);
+    if (j->groups.damaged.len > 0) { /* their groups are unknown, and count as one */
+        tc_buf_append_slice(&j->incomplete, tc_buf_slice(&j->groups.damaged));
+        recovery_note(j->node.reporter, "tables with damaged records are not restored: %.*s",
+                      TC_SLICE_ARGS(tc_buf_slice(&j->incomplete)));
+        j->lost_groups++;
+    }
     j->due_count = j->state.groups.count;
     TC_IGNORE(restore_groups_each(&j->groups, select_group, &(struct selection){j, part, 0}));
     report_progress(j, j->due_count);

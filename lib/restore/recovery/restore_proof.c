@@ -73,7 +73,7 @@ static bool was_deleted_later(struct check *c, uint64_t group_id) {
                                             .at_ms = UINT64_MAX,
                                             .is_wanted = select_none,
                                             .on_result = ignore_result};
-        c->has_newest = restore_groups_system(&c->newest);
+        c->has_newest = restore_groups_system(&c->newest) && c->newest.damaged.len == 0;
     }
     return c->has_newest && !restore_groups_lists(&c->newest, group_id);
 }

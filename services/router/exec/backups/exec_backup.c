@@ -113,19 +113,24 @@ static bool is_restored_from(struct exec_op *op, const struct system_record *tab
         return false;
     /* The caller is only authorized for the backups of the table in the ARN. */
     Tercet__Pb__TableDescriptor *d = route_table_unpack(table->data);
-    bool matches = d == NULL || tc_slice_eq(arn.table, tc_slice_str(d->source->table));
+    bool matches = d ? tc_slice_eq(arn.table, tc_slice_str(d->source->table))
+                     : op->req->op->op == API_OP_DELETE_BACKUP;
     free_table(d);
     return matches;
 }
 
 static void on_restore_search_done(struct exec_op *op, const struct system_record *table) {
-    if (table)
+    Tercet__Pb__TableDescriptor *d = table ? route_table_unpack(table->data) : NULL;
+    if (table && d == NULL)
+        exec__storage_error(op, TC_ECORRUPT, NULL);
+    else if (table)
         exec__fail(op, API_BACKUP_IN_USE, "Backup is being restored to table %.*s: %.*s",
                    TC_SLICE_ARGS(table->name), TC_SLICE_ARGS(requested_arn(op)));
     else
         exec__record_by_arn(op, SYSTEM_KIND_BACKUP, requested_arn(op),
                             op->req->op->op == API_OP_RESTORE_BACKUP ? exec__restore_found
                                                                      : exec__delete_found);
+    free_table(d);
 }
 
 /* RestoreTableFromBackup, DeleteBackup */

@@ -172,7 +172,7 @@ static struct system_record *only_table; /* NULL: the catalog does not respond *
 
 tc_err __wrap_records_open(struct records *r, struct cluster *c, const struct groups *g) {
     (void)c, (void)g;
-    r->tables = (struct catalog_records){.at = only_table, .count = only_table != NULL};
+    *r = (struct records){.tables = {.at = only_table, .count = only_table != NULL}};
     return only_table ? TC_OK : TC_ETIMEOUT;
 }
 
@@ -212,6 +212,17 @@ static void a_plan_without_the_system_group_mentions_the_refill(void **state) {
     assert_int_equal(count, 2);
 }
 
+static void a_damaged_table_record_fails_a_refill_but_not_a_plan(void **state) {
+    (void)state;
+    size_t count = 0;
+    const struct recovery_reporter reporter = {.message = count_reminder, .user = &count};
+    only_table = &(struct system_record){
+        .name = TC_SLICE_LIT("orders"), .version = 1, .data = TC_SLICE_LIT("\xff")};
+    assert_false(recover_refill(NULL, NULL, /* plan= */ NULL, &reporter, NULL));
+    assert_true(recover_refill(NULL, NULL, &(struct recover_plan){0}, &reporter, NULL));
+    only_table = NULL;
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(an_active_group_continues_without_absent_replicas, reset),
@@ -225,6 +236,7 @@ int main(void) {
         cmocka_unit_test_setup(a_quorum_of_log_replicas_must_be_restored, reset),
         cmocka_unit_test(an_unreadable_catalog_does_not_show_that_no_group_is_missing),
         cmocka_unit_test(a_plan_without_the_system_group_mentions_the_refill),
+        cmocka_unit_test(a_damaged_table_record_fails_a_refill_but_not_a_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

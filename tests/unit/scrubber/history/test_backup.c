@@ -2,6 +2,7 @@
 #include "core/index/index_aux.h"
 #include "engine/archive/trim.h"
 #include "restore/plan/plan.h"
+#include "restore/recovery/restore_private.h"
 #include "rig.h"
 #include "scrub/run/unused.h"
 #include "store_fault.h"
@@ -290,6 +291,49 @@ static void a_damaged_table_record_is_not_a_deleted_table(void **state) {
     assert_int_equal(read_at(r, at_ms, OTHER), TC_ECORRUPT);
 }
 
+/* The fake archive has no encryption layer. */
+const char *__wrap_objstore_access_failure(struct objstore *o) {
+    (void)o;
+    return NULL;
+}
+
+static void append_message(void *user, bool is_error, const char *text) {
+    (void)is_error;
+    tc_buf_append_str(user, text);
+}
+
+static void a_cluster_restore_reports_damaged_table_records(void **state) {
+    struct rig *r = *state;
+    struct tc_buf key = {0}, item = {0};
+    const struct system_record row = {TC_SLICE_LIT(SYSTEM_KIND_TABLE), TC_SLICE_LIT("t101"), 2,
+                                      TC_SLICE_EMPTY};
+    system_key(&key, SYSTEM_KIND_TABLE, row.name);
+    system_item(&item, &row);
+    *(char *)memchr(item.data, 'v', item.len) = 'w'; /* the row loses its version */
+    fake_archive_put(&r->archive, r->system, tc_buf_slice(&key), tc_buf_slice(&item));
+    tc_buf_deinit(&key);
+    tc_buf_deinit(&item);
+    const tc_err read_err = read_at(r, r->archive.now_ms - 1, OTHER);
+    put_record(r, &(struct system_record){TC_SLICE_LIT(SYSTEM_KIND_TABLE), TC_SLICE_LIT("t100"), 2,
+                                          TC_SLICE_LIT("\xff")});
+    assert_int_equal(read_at(r, r->archive.now_ms - 1, TABLE), TC_ECORRUPT);
+    const struct scrub_env *env = &r->archive.env;
+    const struct recovery_reporter reporter = {.message = append_message, .user = &r->why};
+    struct cluster_restore j = {
+        .node = {.archive = env->store, .tails = env->tails, .reporter = &reporter},
+        .state.at_ms = UINT64_MAX,
+        .part_count = 1};
+    restore__begin_attempt(&j);
+    j.groups.fs = env->fs;
+    j.groups.dir = env->dir;
+    assert_true(restore__read_catalog(&j) && restore__load_tables(&j, /* part= */ 0));
+    assert_int_equal(j.lost_groups, 1);
+    assert_true(tc_slice_eq(tc_buf_slice(&j.incomplete), TC_SLICE_LIT("t100, (name unknown)")));
+    assert_int_equal(read_err, TC_ECORRUPT);
+    restore_groups_deinit(&j.groups);
+    tc_buf_deinit(&j.incomplete);
+}
+
 static void an_outcome_that_no_log_shows_is_not_guessed(void **state) {
     struct rig *r = *state;
     lock(r, 'a', "2", 5);
@@ -359,6 +403,7 @@ int backup_tests(void) {
         BOTH(a_lock_that_outlives_its_primary_does_not_prevent_a_restore),
         BOTH(a_sealed_primary_is_not_taken_for_a_deleted_one),
         BOTH(a_damaged_table_record_is_not_a_deleted_table),
+        BOTH(a_cluster_restore_reports_damaged_table_records),
         BOTH(an_outcome_that_no_log_shows_is_not_guessed),
     };
     return cmocka_run_group_tests_name("backups", tests, NULL, NULL);
