@@ -51,6 +51,7 @@ def list_steps(seed: int) -> dict[str, str]:
         "differential": f"./dev differential --seed {seed}",
         "seeds": f"./dev sim --seed {seed} --seeds 1000",
         **{f"seeds-{name}": f"./dev sim --scenario {name} --seed {seed} --seeds {count}" for name, count in SCENARIO_SEEDS.items()},
+        "seeds-named": f"./dev build && tools/test/named_scenarios.py --seed {seed}",
         **{f"chaos-{name}": f"TERCET_CHAOS_SKIP_CODE=0 ./dev chaos --scenario {name} --seed {seed}{CHAOS_OPTIONS.get(name, '')}"
            for name in chaos_scenarios()},
     }

@@ -4,6 +4,7 @@ import re
 import tempfile
 import unittest
 
+import named_scenarios
 import release
 
 
@@ -34,6 +35,15 @@ class ReleaseCheck(unittest.TestCase):
         script = (release.ROOT / "tools/test/steps.sh").read_text()
         in_ci = " ".join(re.findall(r"^\w+_steps=\((.*)\)", script, re.M)).split()
         self.assertEqual(set(re.findall(r"^step_(\w+)\(\)", script, re.M)), {*in_ci, *release.TEST_STEPS, "background"})
+
+    def test_every_scenario_of_the_suite_gets_new_seeds(self):
+        names = named_scenarios.read_names("suite/scenario/scenario.c", "scenarios")
+        self.assertEqual(set(names), {*release.SCENARIO_SEEDS, "random"})  # The seeds step runs "random".
+
+    def test_the_scenarios_of_the_other_simulators_are_found(self):
+        commands = "\n".join(named_scenarios.list_commands(7))
+        for name in ("lost-quorum", "rollback", "agreement", "quick-restart"):
+            self.assertIn(f"--scenario {name} --seed 7 ", commands)
 
 
 if __name__ == "__main__":
