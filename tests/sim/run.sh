@@ -36,7 +36,7 @@ TEXT
   exit 2
 }
 
-seeds='' seed='' which=both mutant='' flags=()
+seeds='' seed='' which=both mutant='' flags=() scenario_flags=()
 while (($#)); do
   case $1 in
     --seeds) seeds=${2:?--seeds needs a number} && shift ;;
@@ -47,11 +47,11 @@ while (($#)); do
     --suite) which=suite ;;
     --global) which=global ;;
     --scenario)
-      if [[ ${2:?--scenario needs a name} == global-protocol ]]; then which=global; else flags+=("$1" "$2"); fi
+      if [[ ${2:?--scenario needs a name} == global-protocol ]]; then which=global; else scenario_flags+=("$1" "$2"); fi
       [[ $which != both ]] || which=suite
       shift
       ;;
-    --lasts) flags+=("$1" "${2:?--lasts needs a number}") && shift ;;
+    --lasts) scenario_flags+=("$1" "${2:?--lasts needs a number}") && shift ;;
     --trace | --probes) flags+=("$1") ;;
     *) usage ;;
   esac
@@ -59,6 +59,7 @@ while (($#)); do
 done
 [[ -n $seeds ]] || { [[ -n $seed ]] && seeds=1 || seeds=200; }
 first=${seed:-1}
+flags+=(${scenario_flags[@]+"${scenario_flags[@]}"})
 
 if [[ -n $mutant ]]; then
   list=$(grep -l "^$mutant |" tests/sim/{core,store,suite,global}/mutants.txt | head -1) ||
@@ -68,10 +69,24 @@ if [[ -n $mutant ]]; then
   [[ $which != store ]] || program=tercet-sim-store_mutant
   [[ $which != suite ]] || program=tercet-sim-suite_mutant
   [[ $which != global ]] || program=tercet-sim-global
-  if "$bin/$program" --mutant "$mutant" --seed "$first" --seeds "$seeds" ${flags[@]+"${flags[@]}"}; then
+  out=$(mktemp) code=0
+  trap 'rm -f "$out"' EXIT
+  "$bin/$program" --mutant "$mutant" --seed "$first" --seeds "$seeds" ${flags[@]+"${flags[@]}"} | tee "$out" || code=$?
+  if ((code == 0)); then
     echo "mutant $mutant survives $seeds seeds" >&2
     exit 1
   fi
+  # A simulator names the failing seed, and then exits with 1 or aborts.
+  failing=$(sed -nE '/^seed [0-9]+: ok/d; s/^(FAIL )?seed ([0-9]+): .*/\2/p' "$out" | tail -1)
+  if [[ -z $failing ]] || ((code != 1 && code != 134)); then
+    echo "./dev sim: $program ended with status $code and no verdict on mutant $mutant" >&2
+    exit 2
+  fi
+  if ! "$bin/$program" --seed "$failing" --seeds 1 ${scenario_flags[@]+"${scenario_flags[@]}"} >/dev/null; then
+    echo "seed $failing also fails without mutant $mutant" >&2
+    exit 1
+  fi
+  echo "seed $failing catches mutant $mutant, and passes without it"
   exit 0
 fi
 
