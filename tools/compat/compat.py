@@ -29,6 +29,7 @@ ROWS = API / "api_model.inc"
 BEGIN, END = "<!-- written by tools/compat/compat.py: begin -->\n", "<!-- end -->\n"
 RECORDED = "<!-- recorded answers, written by tools/compat/compat.py: begin -->\n"
 REQUIRED, PATTERN = 1, 2  # API_REQUIRED, API_NAME_PATTERN
+NOT_IN_MODEL = "use DynamoDB's name or, if AWS added it recently, update tools/compat/model.txt with tools/compat/facts.py"
 INT_MAX = {"INTEGER": 2**31 - 1, "LONG": 2**63 - 1}
 
 # OPERATION.MEMBER -> why there is no row. A member without a row is passed over when it comes.
@@ -154,7 +155,7 @@ class Check:
             else:
                 self.say(op, path, "row", "the model has this member; add a row or a REFUSED_ROW to api_shapes.c")
         for path in have:
-            self.say(op, path, "row", "the model has no such member")
+            self.say(op, path, "row", f"the model has no such member; {NOT_IN_MODEL}")
 
     def errors(self):
         known = set(re.findall(r'"(\w+)"', (API / "api_error.h").read_text()))
@@ -227,6 +228,11 @@ def unbuilt_by_source():
     return re.findall(r"^OP_LIKE\((\w+),\s+API_OP_UNBUILT,", source, re.M)
 
 
+def require_in_model(model, ops):
+    if unknown := [op for op in ops if op not in model.ops]:
+        sys.exit("\n".join(f"{op}: the model has no such operation; {NOT_IN_MODEL}" for op in unknown))
+
+
 def put(path, fresh, check):
     if path.exists() and path.read_text() == fresh:
         return []
@@ -239,8 +245,11 @@ def put(path, fresh, check):
 def main():
     check = "--check" in sys.argv[1:]
     model = facts.Facts()
-    findings = put(ROWS, rows.text(model, unbuilt_by_source()), check)
+    unbuilt = unbuilt_by_source()
+    require_in_model(model, unbuilt)
+    findings = put(ROWS, rows.text(model, unbuilt), check)
     ops, fields = dump()
+    require_in_model(model, ops)
     findings += Check(model, ops, fields).run()
     if not findings:
         text = between(PAGE.read_text(), BEGIN, page(model, ops, fields))
