@@ -23,7 +23,11 @@ fi
 
 export TERCET_RELEASED_PACKAGE TERCET_PACKAGE=$package TERCET_IMAGE=$image TERCET_S3_SERVER=$server
 (($#)) || set -- test_*.py
+trap 'exit 130' INT # pytest turns an interrupt into an ordinary failure
+failed=()
 for file; do
-  [[ $file != test_upgrade.py ]] || TERCET_RELEASED_PACKAGE=$(./released.sh)
-  unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$file"
+  [[ $file != test_upgrade.py ]] || TERCET_RELEASED_PACKAGE=$(./released.sh) || { failed+=("$file"); continue; }
+  unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$file" ||
+    failed+=("$file")
 done
+((${#failed[@]} == 0)) || { echo "deploy: FAILED: ${failed[*]}" >&2; exit 1; }
