@@ -1,6 +1,6 @@
 #include "daemon/process/scheduling.h"
 
-#include "base/minmax.h"
+#include "base/backoff.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -60,7 +60,7 @@ int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_n
         return CHECK_INTERVAL_MS;
     t->starved_checks = 0;
     t->uses_batch = false;
-    t->backoff_ms = min_u64(max_u64(2 * t->backoff_ms, BACKOFF_MS_MIN), BACKOFF_MS_MAX);
+    t->backoff_ms = t->backoff_ms ? tc_backoff(t->backoff_ms, 1, BACKOFF_MS_MAX) : BACKOFF_MS_MIN;
     return (int)t->backoff_ms;
 }
 

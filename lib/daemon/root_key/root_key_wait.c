@@ -1,6 +1,6 @@
 /* Waiting for the key service while a daemon starts. The daemon's own callbacks cannot run yet, so
  * a temporary admin endpoint answers in their place. */
-#include "base/minmax.h"
+#include "base/backoff.h"
 #include "daemon/root_key/root_key.h"
 
 #include <signal.h>
@@ -70,14 +70,13 @@ tc_err daemon_root_key_wait(struct daemon_root_key *k,
                             tc_err (*attempt)(void *user, struct tc_buf *ret_why), void *user) {
     struct waiting w = {.lock = PTHREAD_MUTEX_INITIALIZER};
     struct tc_buf why = {0};
-    uint64_t pause_ms = PAUSE_MS_MIN;
+    uint64_t pauses = 0;
     tc_err err;
     while ((err = attempt(user, &why)) == TC_EUNAVAILABLE) {
         report_waiting(&w, k, tc_buf_slice(&why));
         tc_buf_clear(&why);
-        if (!pause_for(k->daemon, pause_ms))
+        if (!pause_for(k->daemon, tc_backoff(PAUSE_MS_MIN, pauses++, PAUSE_MS_MAX)))
             break;
-        pause_ms = min_u64(2 * pause_ms, PAUSE_MS_MAX);
     }
     if (err != TC_OK && err != TC_EUNAVAILABLE)
         DAEMON_ERROR(k->daemon->log, "cannot load the encryption keys: err=%s why=\"%.*s\"",
