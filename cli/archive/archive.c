@@ -11,6 +11,7 @@
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
+#include "proto/methods.h"
 #include "proto/scrubber.pb-c.h"
 #include "rpc/unary.h"
 
@@ -136,8 +137,8 @@ static Tercet__Pb__ScrubRunReply *request_last_scrubs(const struct cluster *c) {
         report_scrubber_failure("", TC_EUNAVAILABLE);
     for (size_t i = 0; i < c->scrubber_count; i++) {
         size_t len = responses.len;
-        tc_err err = rpc_unary_wait(c->rpc, c->scrubbers[i], "/tercet.Scrubber/Last",
-                                    TC_SLICE_EMPTY, CLUSTER_DEADLINE_MS, &responses);
+        tc_err err = rpc_unary_wait(c->rpc, c->scrubbers[i], RPC_SCRUBBER_LAST, TC_SLICE_EMPTY,
+                                    CLUSTER_DEADLINE_MS, &responses);
         if (err != TC_OK) {
             responses.len = len;
             report_scrubber_failure(c->scrubbers[i], err);

@@ -1,5 +1,6 @@
 #include "scrub_wait.h"
 
+#include "proto/methods.h"
 #include "rpc/target.h"
 
 #include <pthread.h>
@@ -37,8 +38,8 @@ static tc_err start_scrub(const struct cluster *c, uint64_t group_id, struct run
     size_t len = tercet__pb__scrub_run_request__pack(&request, packed);
     pthread_mutex_init(&r->lock, NULL);
     pthread_cond_init(&r->cond, NULL);
-    return rpc_unary(c->rpc, c->scrubber, "/tercet.Scrubber/Run", tc_slice(packed, len),
-                     RUN_DEADLINE_MS, on_scrub_done, r);
+    return rpc_unary(c->rpc, c->scrubber, RPC_SCRUBBER_RUN, tc_slice(packed, len), RUN_DEADLINE_MS,
+                     on_scrub_done, r);
 }
 
 /* Wait up to POLL_MS for the scrub to finish. */

@@ -6,6 +6,7 @@
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
 #include "env/posix/millis.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 
 #include <inttypes.h>
@@ -141,7 +142,7 @@ static tc_err request_transfer(const struct view *v, const struct group *g, uint
     request.replica_id = replica_id;
     const struct cluster *c = v->cluster;
     return proto_call(rpc_target(c->rpc, c->storage[g->leader_node], CLUSTER_DEADLINE_MS),
-                      "/tercet.Storage/Transfer", &request.base, NULL);
+                      RPC_STORAGE_TRANSFER, &request.base, NULL);
 }
 
 /* Wait until another replica reports that it is the leader. */

@@ -4,6 +4,7 @@
 #include "cluster/admin/cluster.h"
 #include "cluster/emit/emit.h"
 #include "env/posix/posix.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 #include "telemetry/availability/tally/tally.h"
 
@@ -193,7 +194,7 @@ static tc_err read_day(const struct cluster *c, uint32_t day,
     char text[32];
     const char *date = time_text(day, 0, text);
     request.day = day;
-    tc_err err = proto_call(rpc_target(c->rpc, c->scrubber, READ_MS), AVAILABILITY_READ_METHOD,
+    tc_err err = proto_call(rpc_target(c->rpc, c->scrubber, READ_MS), RPC_SCRUBBER_AVAILABILITY,
                             &request.base, &reply);
     if (err == TC_OK && (*ret_day = availability_unpack(tc_buf_slice(&reply), day)) == NULL)
         err = TC_ECORRUPT;

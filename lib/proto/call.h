@@ -4,11 +4,10 @@
 
 #include "base/err.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "proto/scrubber.pb-c.h"
 #include "proto/storage.pb-c.h"
 #include "proto/stream.pb-c.h"
-
-#define NODE_INFO_METHOD "/tercet.Storage/NodeInfo"
 
 struct proto_target {
     /* Make the call and append the response to ret_reply. */
@@ -40,17 +39,17 @@ TC_MUST_USE tc_err proto_call(struct proto_target to, const char *method,
         return err == TC_OK && *ret_reply == NULL ? TC_ECORRUPT : err;                             \
     }
 
-PROTO_METHOD(fill, Fill, "/tercet.Storage/Fill", false)
-PROTO_METHOD(node_info, NodeInfo, NODE_INFO_METHOD, false)
-PROTO_METHOD(read_log, ReadLog, "/tercet.Storage/ReadLog", true)
-PROTO_METHOD(recover, Recover, "/tercet.Storage/Recover", false)
-PROTO_METHOD(replica_alive, ReplicaAlive, "/tercet.Storage/ReplicaAlive", false)
-PROTO_METHOD(scrub_bucket, ScrubBucket, "/tercet.Storage/ScrubBucket", false)
-PROTO_METHOD(scrub_index, ScrubIndex, "/tercet.Storage/ScrubIndex", false)
-PROTO_METHOD(scrub_mark, ScrubMark, "/tercet.Storage/ScrubMark", false)
-PROTO_METHOD(scrub_pages, ScrubPages, "/tercet.Storage/ScrubPages", true)
-PROTO_METHOD(scrub_progress, ScrubProgress, "/tercet.Scrubber/Progress", false)
-PROTO_METHOD(scrub_rows, ScrubRows, "/tercet.Storage/ScrubRows", false)
-PROTO_METHOD(scrub_vector, ScrubVector, "/tercet.Storage/ScrubVector", false)
+PROTO_METHOD(fill, Fill, RPC_STORAGE_FILL, false)
+PROTO_METHOD(node_info, NodeInfo, RPC_STORAGE_NODE_INFO, false)
+PROTO_METHOD(read_log, ReadLog, RPC_STORAGE_READ_LOG, true)
+PROTO_METHOD(recover, Recover, RPC_STORAGE_RECOVER, false)
+PROTO_METHOD(replica_alive, ReplicaAlive, RPC_STORAGE_REPLICA_ALIVE, false)
+PROTO_METHOD(scrub_bucket, ScrubBucket, RPC_STORAGE_SCRUB_BUCKET, false)
+PROTO_METHOD(scrub_index, ScrubIndex, RPC_STORAGE_SCRUB_INDEX, false)
+PROTO_METHOD(scrub_mark, ScrubMark, RPC_STORAGE_SCRUB_MARK, false)
+PROTO_METHOD(scrub_pages, ScrubPages, RPC_STORAGE_SCRUB_PAGES, true)
+PROTO_METHOD(scrub_progress, ScrubProgress, RPC_SCRUBBER_PROGRESS, false)
+PROTO_METHOD(scrub_rows, ScrubRows, RPC_STORAGE_SCRUB_ROWS, false)
+PROTO_METHOD(scrub_vector, ScrubVector, RPC_STORAGE_SCRUB_VECTOR, false)
 
 #endif

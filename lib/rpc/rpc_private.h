@@ -14,9 +14,8 @@
 #include <grpc/grpc.h>
 #include <pthread.h>
 
-#define RPC__STREAM_METHOD "/tercet.Stream/Open"
-#define RPC__ERR_KEY       "tercet-err"
-#define RPC__CLUSTER_KEY   "tercet-cluster-bin" /* key in a unary call's initial metadata */
+#define RPC__ERR_KEY     "tercet-err"
+#define RPC__CLUSTER_KEY "tercet-cluster-bin" /* key in a unary call's initial metadata */
 
 /* The target of a completion queue event; `fn` runs on a queue thread. Always pass a tag to gRPC
  * through rpc__tag_give. gRPC already synchronizes the handover, but ThreadSanitizer cannot see

@@ -3,6 +3,7 @@
 #include "memds/shell_private.h"
 
 #include "engine/addrbook/exchange.h"
+#include "proto/methods.h"
 #include "rpc/unary.h"
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -57,7 +58,7 @@ void shell__addresses_pull(struct shell *s, const char *target) {
     (void)pthread_mutex_lock(&s->lock);
     s->pull_count++;
     (void)pthread_mutex_unlock(&s->lock);
-    const tc_err err = rpc_unary(s->config.rpc, target, ADDRBOOK_METHOD, TC_SLICE_EMPTY,
+    const tc_err err = rpc_unary(s->config.rpc, target, RPC_CLUSTER_ADDRESSES, TC_SLICE_EMPTY,
                                  SHELL_SYNC_DEADLINE_MS, on_pull_response, s);
     if (err != TC_OK)
         on_pull_response(s, &(struct rpc_reply){.err = err}); /* the next round tries again */

@@ -100,12 +100,12 @@ void shell__wall_learn(struct shell *s, uint64_t wall_ms);
 /* shell_serve.c: respond to every frame of the batch and drop the reference. */
 void shell__serve(struct shell *s, struct rpc_frames *frames, struct map_time now);
 
-/* shell_addresses.c: the handler of ADDRBOOK_METHOD. */
+/* shell_addresses.c: the handler of RPC_CLUSTER_ADDRESSES. */
 void shell__addresses(void *user, struct rpc_call *call, struct tc_slice payload);
 /* Request the peer's address book and merge it into this one. */
 void shell__addresses_pull(struct shell *s, const char *target);
 
-/* shell_identities.c: the handler of MIRROR_METHOD. */
+/* shell_identities.c: the handler of RPC_IDENTITIES_EXCHANGE. */
 void shell__identities(void *user, struct rpc_call *call, struct tc_slice payload);
 
 /* shell_peer.c */

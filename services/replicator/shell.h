@@ -20,8 +20,6 @@
 #include "replicator/global/service.h"
 #include "rpc/region.h"
 
-#define SHELL_REGION_METHOD "/tercet.Region/Call"
-
 /* Each lane has its own workers. A request waits only for requests of later lanes, here or in
  * another region, so busy regions cannot deadlock. */
 enum shell_lane {

@@ -9,6 +9,7 @@
 #include "core/quota/share.h"
 #include "env/posix/millis.h"
 #include "proto/checksum.h"
+#include "proto/methods.h"
 #include "proto/stream.pb-c.h"
 #include "schema/capture.h"
 
@@ -174,7 +175,7 @@ static void report(void *shell, const struct global_event *e) {
 static void table_written(void *shell, const Tercet__Pb__TableDescriptor *d) {
     struct shell *s = shell;
     Tercet__Pb__SettleRequest request = TERCET__PB__SETTLE_REQUEST__INIT;
-    const struct streams_call call = {.method = "/tercet.Streams/Settle",
+    const struct streams_call call = {.method = RPC_STREAMS_SETTLE,
                                       .request = &request.base,
                                       .key = tc_hash64(tc_slice_str(d->name), 0),
                                       .attempt_ms = SETTLE_ATTEMPT_MS,

@@ -5,6 +5,7 @@
 #include "cluster/catalog/replicator.h"
 #include "cluster/route/route.h"
 #include "cluster/streams/streams_client.h"
+#include "proto/methods.h"
 
 #include <stdio.h>
 
@@ -99,8 +100,8 @@ static tc_err listen_on(struct shell *s, struct rpc *rpc, struct rpc_server_conf
 
 static tc_err start_servers(struct shell *s, struct daemon_rpc *rpc) {
     const struct rpc_method inside[] = {daemon_health_method(&rpc->health),
-                                        {CATALOG_REPLICATOR_METHOD, shell_accept_call, s}};
-    const struct rpc_method outside = {SHELL_REGION_METHOD, shell_accept_call, s};
+                                        {RPC_REPLICATOR_CALL, shell_accept_call, s}};
+    const struct rpc_method outside = {RPC_REGION_CALL, shell_accept_call, s};
     const struct rpc_server_config cluster = {.listen = s->daemon->common.rpc_listen.items[0],
                                               .methods = inside,
                                               .method_count = 2,

@@ -11,6 +11,7 @@
 #include "base/minmax.h"
 #include "env/posix/millis.h"
 #include "proto/checksum.h"
+#include "proto/methods.h"
 
 #include <stdio.h>
 
@@ -207,7 +208,7 @@ static tc_err send_call(struct peer_call *c, struct address *a, Tercet__Pb__Regi
     request.from_cluster = c->shell->self.cluster_id;
     request.to_cluster = c->peer->record->cluster_id;
     proto_checksum_append(&packed, &request.base);
-    tc_err err = rpc_channel_call(c->probe ? c->probe : a->channel, SHELL_REGION_METHOD,
+    tc_err err = rpc_channel_call(c->probe ? c->probe : a->channel, RPC_REGION_CALL,
                                   tc_buf_slice(&packed), deadline_ms, on_reply, c);
     tc_buf_deinit(&packed);
     if (err == TC_OK) {

@@ -3,6 +3,7 @@
 #include "daemon/process/directory_lock.h"
 #include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
+#include "proto/methods.h"
 #include "scrubber/shell_archive.h"
 #include "scrubber/shell_availability.h"
 #include "scrubber/shell_jobs.h"
@@ -81,11 +82,11 @@ static tc_err start_scrubber(struct scrubber *s) {
     TC_TRY(fallback_start(&s->fallback, &run));
     TC_TRY(availability_start(&s->availability, &run, s->recorder));
     const struct rpc_method methods[] = {
-        {"/tercet.Scrubber/Run", run_method_run, s->run},
-        {"/tercet.Scrubber/Last", run_method_last, s->run},
-        {"/tercet.Scrubber/Progress", run_method_progress, s->run},
-        {AVAILABILITY_REPORT_METHOD, availability_method_report, &s->availability},
-        {AVAILABILITY_READ_METHOD, availability_method_read, &s->availability},
+        {RPC_SCRUBBER_RUN, run_method_run, s->run},
+        {RPC_SCRUBBER_LAST, run_method_last, s->run},
+        {RPC_SCRUBBER_PROGRESS, run_method_progress, s->run},
+        {RPC_SCRUBBER_REPORT_AVAILABILITY, availability_method_report, &s->availability},
+        {RPC_SCRUBBER_AVAILABILITY, availability_method_read, &s->availability},
         daemon_health_method(&s->rpc.health),
     };
     const struct rpc_server_config listen = {

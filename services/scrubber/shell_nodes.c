@@ -1,6 +1,7 @@
 #include "scrubber/shell_nodes.h"
 
 #include "engine/system/paged_report.h"
+#include "proto/methods.h"
 
 enum {
     /* Calls in flight. The daemon's threads together must stay below RPC_UNARY_CALLS_MAX. */
@@ -35,8 +36,8 @@ void nodes_ask_all(struct stop_token *stop_token, struct rpc *rpc, struct tc_sli
     struct call *calls[WINDOW];
     for (size_t done = 0, sent = 0; done < count; done++) {
         for (; sent < count && sent < done + WINDOW; sent++)
-            if (stop_token_call_begin(stop_token, rpc, nodes[sent].addr, NODE_INFO_METHOD, request,
-                                      deadline_ms, &calls[sent % WINDOW]) != TC_OK)
+            if (stop_token_call_begin(stop_token, rpc, nodes[sent].addr, RPC_STORAGE_NODE_INFO,
+                                      request, deadline_ms, &calls[sent % WINDOW]) != TC_OK)
                 calls[sent % WINDOW] = NULL;
         const struct proto_target store = {call_store, &caller, nodes[done].addr, deadline_ms};
         nodes[done].info = await_response(calls[done % WINDOW], store, request);

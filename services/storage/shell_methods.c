@@ -11,6 +11,7 @@
 #include "proto/bytes.h"
 #include "proto/checksum.h"
 #include "proto/heat.pb-c.h"
+#include "proto/methods.h"
 #include "shell.h"
 
 /* The response of a method. */
@@ -235,36 +236,36 @@ METHOD(addresses, AddressBook) {
 }
 
 #define ROW(name, request, run)                                                                    \
-    { "/tercet.Storage/" name, &tercet__pb__##request##__descriptor, run }
+    { name, &tercet__pb__##request##__descriptor, run }
 
 static const struct shell_method methods[] = {
-    ROW("CreateReplica", create_replica_request, create_replica),
-    ROW("DeleteReplica", delete_replica_request, delete_replica),
-    ROW("NodeInfo", node_info_request, node_info),
-    ROW("Activity", activity_request, activity),
-    ROW("SystemChanges", system_changes_request, system_changes),
-    ROW("ScrubMark", scrub_mark_request, scrub_mark),
-    ROW("Fill", fill_request, fill),
-    ROW("FillChecksum", fill_checksum_request, fill_checksum),
-    ROW("ScrubVector", scrub_vector_request, scrub_vector),
-    ROW("ScrubPages", scrub_pages_request, scrub_pages),
-    ROW("ScrubBucket", scrub_bucket_request, scrub_bucket),
-    ROW("ScrubRows", scrub_rows_request, scrub_rows),
-    ROW("ScrubIndex", scrub_index_request, scrub_index),
-    ROW("Reinstall", reinstall_request, reinstall),
-    ROW("SetDirectory", directory, set_directory),
-    ROW("ChangeReplica", change_replica_request, change_replica),
-    ROW("HealReplica", heal_replica_request, heal_replica),
-    ROW("Transfer", transfer_request, transfer),
-    ROW("Split", split_request, split),
-    ROW("SetSchema", set_schema_request, set_schema),
-    ROW("Seal", seal_request, seal),
-    ROW("Merge", merge_request, merge),
-    ROW("ReplicaAlive", replica_alive_request, replica_alive),
-    ROW("Recover", recover_request, recover),
-    ROW("GetPartition", get_partition_request, get_partition),
-    ROW("ReadLog", read_log_request, read_log),
-    {ADDRBOOK_METHOD, &tercet__pb__address_book__descriptor, addresses},
+    ROW(RPC_STORAGE_CREATE_REPLICA, create_replica_request, create_replica),
+    ROW(RPC_STORAGE_DELETE_REPLICA, delete_replica_request, delete_replica),
+    ROW(RPC_STORAGE_NODE_INFO, node_info_request, node_info),
+    ROW(RPC_STORAGE_ACTIVITY, activity_request, activity),
+    ROW(RPC_STORAGE_SYSTEM_CHANGES, system_changes_request, system_changes),
+    ROW(RPC_STORAGE_SCRUB_MARK, scrub_mark_request, scrub_mark),
+    ROW(RPC_STORAGE_FILL, fill_request, fill),
+    ROW(RPC_STORAGE_FILL_CHECKSUM, fill_checksum_request, fill_checksum),
+    ROW(RPC_STORAGE_SCRUB_VECTOR, scrub_vector_request, scrub_vector),
+    ROW(RPC_STORAGE_SCRUB_PAGES, scrub_pages_request, scrub_pages),
+    ROW(RPC_STORAGE_SCRUB_BUCKET, scrub_bucket_request, scrub_bucket),
+    ROW(RPC_STORAGE_SCRUB_ROWS, scrub_rows_request, scrub_rows),
+    ROW(RPC_STORAGE_SCRUB_INDEX, scrub_index_request, scrub_index),
+    ROW(RPC_STORAGE_REINSTALL, reinstall_request, reinstall),
+    ROW(RPC_STORAGE_SET_DIRECTORY, directory, set_directory),
+    ROW(RPC_STORAGE_CHANGE_REPLICA, change_replica_request, change_replica),
+    ROW(RPC_STORAGE_HEAL_REPLICA, heal_replica_request, heal_replica),
+    ROW(RPC_STORAGE_TRANSFER, transfer_request, transfer),
+    ROW(RPC_STORAGE_SPLIT, split_request, split),
+    ROW(RPC_STORAGE_SET_SCHEMA, set_schema_request, set_schema),
+    ROW(RPC_STORAGE_SEAL, seal_request, seal),
+    ROW(RPC_STORAGE_MERGE, merge_request, merge),
+    ROW(RPC_STORAGE_REPLICA_ALIVE, replica_alive_request, replica_alive),
+    ROW(RPC_STORAGE_RECOVER, recover_request, recover),
+    ROW(RPC_STORAGE_GET_PARTITION, get_partition_request, get_partition),
+    ROW(RPC_STORAGE_READ_LOG, read_log_request, read_log),
+    ROW(RPC_CLUSTER_ADDRESSES, address_book, addresses),
 };
 
 enum {

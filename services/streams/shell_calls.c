@@ -7,6 +7,7 @@
 #include "env/posix/millis.h"
 #include "proto/bytes.h"
 #include "proto/checksum.h"
+#include "proto/methods.h"
 #include "telemetry/tracing/wire.h"
 
 enum {
@@ -73,15 +74,15 @@ static const struct method {
     tc_err (*serve)(struct stream_task *t, const void *request, void *reply);
     const ProtobufCMessageDescriptor *request, *reply;
 } methods[SHELL_METHODS] = {
-    {"/tercet.Streams/Settle", serve_settle, &tercet__pb__settle_request__descriptor,
+    {RPC_STREAMS_SETTLE, serve_settle, &tercet__pb__settle_request__descriptor,
      &tercet__pb__settle_reply__descriptor},
-    {"/tercet.Streams/List", serve_list, &tercet__pb__list_streams_request__descriptor,
+    {RPC_STREAMS_LIST, serve_list, &tercet__pb__list_streams_request__descriptor,
      &tercet__pb__list_streams_reply__descriptor},
-    {"/tercet.Streams/Describe", serve_describe, &tercet__pb__describe_stream_request__descriptor,
+    {RPC_STREAMS_DESCRIBE, serve_describe, &tercet__pb__describe_stream_request__descriptor,
      &tercet__pb__describe_stream_reply__descriptor},
-    {"/tercet.Streams/GetIterator", serve_get_iterator,
-     &tercet__pb__get_iterator_request__descriptor, &tercet__pb__get_iterator_reply__descriptor},
-    {"/tercet.Streams/GetRecords", serve_get_records, &tercet__pb__get_records_request__descriptor,
+    {RPC_STREAMS_GET_ITERATOR, serve_get_iterator, &tercet__pb__get_iterator_request__descriptor,
+     &tercet__pb__get_iterator_reply__descriptor},
+    {RPC_STREAMS_GET_RECORDS, serve_get_records, &tercet__pb__get_records_request__descriptor,
      &tercet__pb__get_records_reply__descriptor},
 };
 

@@ -3,6 +3,7 @@
 
 #include "env/posix/millis.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 
 #include <stdlib.h>
 
@@ -61,7 +62,7 @@ static tc_err call_read_log(struct shell_thread *thread, const char *addr,
         return TC_EUNAVAILABLE;
     pthread_mutex_unlock(&s->lock);
     proto_append(&packed, &request->base);
-    tc_err err = stop_token_call(thread->stop_token, s->rpc, addr, "/tercet.Storage/ReadLog",
+    tc_err err = stop_token_call(thread->stop_token, s->rpc, addr, RPC_STORAGE_READ_LOG,
                                  tc_buf_slice(&packed), READ_LOG_MS, ret_reply);
     tc_buf_deinit(&packed);
     pthread_mutex_lock(&s->lock);

@@ -7,6 +7,7 @@
 #include "daemon/discovery.h"
 #include "engine/system/paged_report.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 
 #include <errno.h>
@@ -98,7 +99,7 @@ void cluster_choose_scrubber(struct cluster *c) {
     discover_scrubbers(c);
     for (size_t i = 0; i < c->scrubber_count && c->scrubber_count > 1; i++) {
         const struct proto_target to = rpc_target(c->rpc, c->scrubbers[i], CLUSTER_DEADLINE_MS);
-        if (proto_call(to, "/tercet.Scrubber/Progress", NULL, NULL) == TC_OK) {
+        if (proto_call(to, RPC_SCRUBBER_PROGRESS, NULL, NULL) == TC_OK) {
             c->scrubber = c->scrubbers[i];
             return;
         }
@@ -106,7 +107,7 @@ void cluster_choose_scrubber(struct cluster *c) {
 }
 
 static size_t request_node_info(struct cluster *c, struct tc_slice request) {
-    const struct catalog_fan fan = {c->rpc, NODE_INFO_METHOD, request, CLUSTER_DEADLINE_MS,
+    const struct catalog_fan fan = {c->rpc, RPC_STORAGE_NODE_INFO, request, CLUSTER_DEADLINE_MS,
                                     .window = REPORTS_AT_ONCE};
     struct catalog_response *responses = tc_calloc(c->storage_count + 1, sizeof *responses);
     const char *rejected_by = NULL;

@@ -1,6 +1,7 @@
 #include "cluster/catalog/replicator.h"
 
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 
 tc_err catalog_replicators_find(struct catalog *c, struct tc_arena *arena,
@@ -29,8 +30,8 @@ tc_err catalog_replicator_call(struct rpc *rpc, const char *addr,
                                const Tercet__Pb__RegionRequest *request, uint32_t deadline_ms,
                                struct tc_arena *arena, Tercet__Pb__RegionReply **ret_reply) {
     struct tc_buf response = {0}, problem = {0};
-    tc_err err = proto_call(rpc_target(rpc, addr, deadline_ms), CATALOG_REPLICATOR_METHOD,
-                            &request->base, &response);
+    tc_err err = proto_call(rpc_target(rpc, addr, deadline_ms), RPC_REPLICATOR_CALL, &request->base,
+                            &response);
     Tercet__Pb__RegionReply *reply =
         proto_arena_unpack(arena, &tercet__pb__region_reply__descriptor, tc_buf_slice(&response));
     if (reply == NULL || (err != TC_OK && reply->problem[0] == '\0')) {

@@ -6,8 +6,6 @@
 #include "cluster/catalog/catalog.h"
 #include "proto/region.pb-c.h"
 
-#define CATALOG_REPLICATOR_METHOD "/tercet.Replicator/Call"
-
 struct catalog_replicator {
     const char *node;
     Tercet__Pb__ReplicatorRecord *record; /* its `region` is not NULL */

@@ -5,6 +5,7 @@
 #include "engine/addrbook/exchange.h"
 #include "engine/system/system.h"
 #include "env/posix/posix.h"
+#include "proto/methods.h"
 #include "proto/storage.pb-c.h"
 #include "rpc/target.h"
 
@@ -126,7 +127,7 @@ static Tercet__Pb__AddressBook *fetch_address_book(const struct catalog_stores *
                                                    const char *addr) {
     struct tc_buf response = {0};
     Tercet__Pb__AddressBook *book = NULL;
-    if (rpc_unary_wait(s->rpc, addr, ADDRBOOK_METHOD, TC_SLICE_EMPTY, STORES_DEADLINE_MS,
+    if (rpc_unary_wait(s->rpc, addr, RPC_CLUSTER_ADDRESSES, TC_SLICE_EMPTY, STORES_DEADLINE_MS,
                        &response) == TC_OK)
         book = tercet__pb__address_book__unpack(NULL, response.len, response.data);
     tc_buf_deinit(&response);

@@ -7,6 +7,7 @@
 #include "daemon/discovery.h"
 #include "daemon/rpc/health.h"
 #include "env/posix/posix.h"
+#include "proto/methods.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -90,7 +91,7 @@ void status_expect_store(struct status *s, const char *address) {
 
 /* Send the requests concurrently, so that unreachable machines do not each cost a deadline. */
 static void request_health(struct rpc *rpc, struct status *s, uint32_t deadline_ms) {
-    const struct catalog_fan fan = {rpc, DAEMON_HEALTH_METHOD, .deadline_ms = deadline_ms};
+    const struct catalog_fan fan = {rpc, RPC_DAEMON_HEALTH, .deadline_ms = deadline_ms};
     const char **addrs = tc_calloc(s->daemon_count + 1, sizeof *addrs);
     struct catalog_response *responses = tc_calloc(s->daemon_count + 1, sizeof *responses);
     for (size_t i = 0; i < s->daemon_count; i++)

@@ -8,11 +8,9 @@
 #include "cluster/status/status.h"
 #include "env/posix/millis.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 
 #include <pthread.h>
-
-/* No daemon has this method, so the RPC layer of every release responds with TC_EUNSUPPORTED. */
-#define PING_METHOD "/tercet.Daemon/Ping"
 
 enum {
     REFRESH_MS = 5000,
@@ -143,7 +141,7 @@ const char *roster_problem(struct roster *r, struct tc_arena *arena) {
  * and an error in `responses`. */
 static void skip_hung(struct roster *r, struct roster_members members, const char **addrs,
                       struct catalog_response *responses) {
-    const struct catalog_fan ping = {r->config.rpc, PING_METHOD,
+    const struct catalog_fan ping = {r->config.rpc, RPC_DAEMON_PING,
                                      .deadline_ms = SUSPECT_DEADLINE_MS};
     pthread_mutex_lock(&r->lock);
     for (size_t i = 0; i < members.count; i++)
@@ -233,7 +231,7 @@ static uint32_t ping_deadline_ms(const struct roster *r, struct roster_members m
 }
 
 void roster_ping(struct roster *r, struct roster_members members) {
-    const struct roster_call ping = {PING_METHOD, .deadline_ms = ping_deadline_ms(r, members)};
+    const struct roster_call ping = {RPC_DAEMON_PING, .deadline_ms = ping_deadline_ms(r, members)};
     struct tc_arena arena = {0};
     const struct roster_members due = select_due(r, members, &arena);
     roster_call_members(r, due, &ping, &arena);

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "cluster/streams/streams_targets.h"
 #include "daemon/worker.h"
+#include "proto/methods.h"
 #include "rpc/unary.h"
 #include "telemetry/tracing/tracing.h"
 
@@ -115,7 +116,7 @@ static void note_failure(struct pending *p, const struct rpc_reply *reply) {
 static void begin_step(struct pending *p, uint64_t now_ns) {
     if (p->call.trace == NULL)
         return;
-    p->step = (struct tracing_step){.name = p->call.method + strlen("/tercet."),
+    p->step = (struct tracing_step){.name = p->call.method + strlen(RPC_METHOD_PREFIX),
                                     .service = "streams",
                                     .id = tracing_new_id(p->call.trace),
                                     .start_ns = now_ns};

@@ -3,6 +3,7 @@
 #include "daemon/metrics/process_metrics.h"
 #include "proto/bytes.h"
 #include "proto/health.pb-c.h"
+#include "proto/methods.h"
 
 static char *as_string(struct tc_buf *text) {
     tc_buf_append_u8(text, 0);
@@ -77,7 +78,7 @@ void daemon_health_init(struct daemon_health *h, struct daemon *d) {
 }
 
 struct rpc_method daemon_health_method(struct daemon_health *h) {
-    return (struct rpc_method){DAEMON_HEALTH_METHOD, queue_call, h};
+    return (struct rpc_method){RPC_DAEMON_HEALTH, queue_call, h};
 }
 
 void daemon_health_listen(struct daemon_health *h, struct rpc *rpc) {

@@ -12,8 +12,6 @@
 
 #include <pthread.h>
 
-#define DAEMON_HEALTH_METHOD "/tercet.Daemon/Health"
-
 enum {
     DAEMON_HEALTH_CALLS_MAX = 64, /* queued calls; further ones get TC_EBUSY */
 };

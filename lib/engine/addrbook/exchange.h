@@ -7,8 +7,6 @@
 
 #include "proto/addrbook.pb-c.h"
 
-#define ADDRBOOK_METHOD "/tercet.Cluster/Addresses"
-
 /* Append the entire book as a packed message. For a copy that is stored on disk, pass UINT64_MAX
  * as `now_ns` to omit the transient fields. */
 void addrbook_pack(const struct addrbook *b, uint64_t now_ns, struct tc_buf *out);

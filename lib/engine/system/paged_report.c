@@ -4,6 +4,7 @@
 #include "base/sort.h"
 #include "engine/system/census.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 
 enum {
     GROUPS_PER_PAGE = 64, /* leaves 512 KB for a group, which has three schemas during a split */
@@ -16,8 +17,8 @@ static Tercet__Pb__NodeInfoReply *call_store(struct proto_target s, struct tc_sl
     Tercet__Pb__NodeInfoReply *reply = NULL;
     tc_buf_append_slice(&packed, common); /* protobuf merges concatenated messages */
     proto_append(&packed, &request->base);
-    if (s.call(s.user, s.addr, NODE_INFO_METHOD, tc_buf_slice(&packed), s.deadline_ms, &response) ==
-        TC_OK)
+    if (s.call(s.user, s.addr, RPC_STORAGE_NODE_INFO, tc_buf_slice(&packed), s.deadline_ms,
+               &response) == TC_OK)
         reply = tercet__pb__node_info_reply__unpack(NULL, response.len, response.data);
     tc_buf_deinit(&packed);
     tc_buf_deinit(&response);

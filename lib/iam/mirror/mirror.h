@@ -11,8 +11,6 @@
 #include "base/buf.h"
 #include "base/err.h"
 
-#define MIRROR_METHOD "/tercet.Identities/Exchange"
-
 enum {
     /* Network delays blur the ages of copies. The higher version wins, unless the lower one was
      * confirmed this much later, which means that the system tables were rewound. */

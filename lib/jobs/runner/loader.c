@@ -10,10 +10,9 @@
 #include "jobs/runner/stored.h"
 #include "proto/bytes.h"
 #include "proto/checksum.h"
+#include "proto/methods.h"
 
 #include <inttypes.h>
-
-#define METHOD "/tercet.Storage/Fill"
 
 enum {
     BATCH_ITEMS = STORE_FILL_MAX,
@@ -253,8 +252,8 @@ static tc_err send_request(struct loader *l, struct part *p, struct batch *b, si
         tc_buf_deinit(&request);
         return TC_EUNAVAILABLE;
     }
-    tc_err err = stop_token_call_begin(l->jobs->stop_token, l->jobs->config.rpc, p->addr, METHOD,
-                                       tc_buf_slice(&request), CALL_MS, &b->call);
+    tc_err err = stop_token_call_begin(l->jobs->stop_token, l->jobs->config.rpc, p->addr,
+                                       RPC_STORAGE_FILL, tc_buf_slice(&request), CALL_MS, &b->call);
     tc_buf_deinit(&request);
     b->call_count = count;
     b->call_ticket = p->ticket;

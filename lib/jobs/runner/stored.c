@@ -4,12 +4,11 @@
 #include "core/item/item.h"
 #include "jobs/runner/jobs_private.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/message.h"
 #include "schema/schema.h"
 
 #include <pthread.h>
-
-#define METHOD "/tercet.Storage/FillChecksum"
 
 enum {
     CALL_MS = 10000,
@@ -33,8 +32,9 @@ static tc_err request_checksum(struct stored *s, const char *addr) {
     req.group_id = s->group_id;
     req.after = proto_bytes(tc_buf_slice(&s->after));
     proto_append(&request, &req.base);
-    const tc_err err = stop_token_call_begin(s->jobs->stop_token, s->jobs->config.rpc, addr, METHOD,
-                                             tc_buf_slice(&request), CALL_MS, &s->call);
+    const tc_err err =
+        stop_token_call_begin(s->jobs->stop_token, s->jobs->config.rpc, addr,
+                              RPC_STORAGE_FILL_CHECKSUM, tc_buf_slice(&request), CALL_MS, &s->call);
     tc_buf_deinit(&request);
     return err;
 }

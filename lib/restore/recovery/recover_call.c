@@ -1,5 +1,6 @@
 /* The requests that a recovery sends to storage nodes. */
 #include "engine/system/system.h"
+#include "proto/methods.h"
 #include "restore/recovery/recover_plan.h"
 #include "rpc/target.h"
 
@@ -35,7 +36,7 @@ tc_err recover_accept_rollback(struct cluster *c, size_t node, size_t *ret_fence
     req.store_uuid = n->store_uuid;
     req.accept_rollback = true;
     return proto_call(rpc_target(c->rpc, c->storage[node], CLUSTER_DEADLINE_MS),
-                      "/tercet.Storage/Recover", &req.base, NULL);
+                      RPC_STORAGE_RECOVER, &req.base, NULL);
 }
 
 static bool probe_replica(struct cluster *c, size_t node,

@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "proto/common.pb-c.h"
+#include "proto/methods.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
@@ -170,7 +171,7 @@ static struct rpc__session *create_session(struct rpc_peer *p) {
     s->channel = take_channel(p, s->started_ns);
     s->stream.call =
         grpc_channel_create_call(s->channel.handle, NULL, GRPC_PROPAGATE_DEFAULTS, p->rpc->cq,
-                                 grpc_slice_from_static_string(RPC__STREAM_METHOD), NULL,
+                                 grpc_slice_from_static_string(RPC_STREAM_OPEN), NULL,
                                  gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
     grpc_slice hello =
         grpc_slice_from_copied_buffer((const char *)p->rpc->hello.data, p->rpc->hello.len);

@@ -1,6 +1,7 @@
 #include "rpc/server/server_private.h"
 
 #include "proto/common.pb-c.h"
+#include "proto/methods.h"
 
 #include <grpc/grpc_security.h>
 
@@ -27,15 +28,14 @@ enum rpc_role rpc__role_of(grpc_call *call) {
 }
 
 static bool is_router_method(const char *method) {
-    return strcmp(method, RPC__STREAM_METHOD) == 0 ||
-           strcmp(method, "/tercet.Identities/Exchange") == 0 ||
-           tc_slice_has_prefix(tc_slice_str(method), TC_SLICE_LIT("/tercet.Streams/"));
+    return strcmp(method, RPC_STREAM_OPEN) == 0 || strcmp(method, RPC_IDENTITIES_EXCHANGE) == 0 ||
+           tc_slice_has_prefix(tc_slice_str(method), TC_SLICE_LIT(RPC_STREAMS_PREFIX));
 }
 
 bool rpc__role_may_call(enum rpc_role role, const char *method) {
-    return role == RPC_ROLE_UNRESTRICTED || strcmp(method, "/tercet.Daemon/Health") == 0 ||
-           strcmp(method, "/tercet.Scrubber/ReportAvailability") == 0 ||
-           strcmp(method, "/tercet.Replicator/Call") == 0 || /* its handler checks the role */
+    return role == RPC_ROLE_UNRESTRICTED || strcmp(method, RPC_DAEMON_HEALTH) == 0 ||
+           strcmp(method, RPC_SCRUBBER_REPORT_AVAILABILITY) == 0 ||
+           strcmp(method, RPC_REPLICATOR_CALL) == 0 || /* its handler checks the role */
            (role == RPC_ROLE_ROUTER && is_router_method(method));
 }
 

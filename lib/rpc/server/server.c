@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "env/posix/millis.h"
+#include "proto/methods.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
@@ -59,7 +60,7 @@ static void reject_call(struct rpc_server *s, grpc_call *call, grpc_status_code 
 
 static void dispatch_call(struct rpc_server *s, grpc_call *call, const char *name,
                           const struct rpc__caller *caller, gpr_timespec deadline) {
-    bool stream = strcmp(name, RPC__STREAM_METHOD) == 0 && s->config.on_frames != NULL;
+    bool stream = strcmp(name, RPC_STREAM_OPEN) == 0 && s->config.on_frames != NULL;
     const struct rpc_method *method = find_method(s, name);
     if (!stream && method == NULL)
         reject_call(s, call, GRPC_STATUS_UNIMPLEMENTED, TC_OK, "no such method");
@@ -89,7 +90,7 @@ static void reject_other_cluster(struct rpc_server *s, grpc_call *call, const ch
 
 static void reject_caller(struct rpc_server *s, grpc_call *call, const char *method,
                           const char *why) {
-    bool stream = strcmp(method, RPC__STREAM_METHOD) == 0;
+    bool stream = strcmp(method, RPC_STREAM_OPEN) == 0;
     RPC__COUNT(s->rpc, hello_refused, 1);
     rpc__log(s->rpc, TC_EAUTH, "call refused: method=%s why=\"%s\"", method, why);
     reject_call(s, call, stream ? GRPC_STATUS_FAILED_PRECONDITION : GRPC_STATUS_OK, TC_EAUTH,

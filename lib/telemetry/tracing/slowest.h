@@ -4,8 +4,6 @@
 
 #include "telemetry/tracing/spans.h"
 
-#define TRACING_SLOWEST_METHOD "/tercet.Router/Slowest"
-
 enum {
     TRACING_SLOWEST_MINUTES = 60,
     TRACING_SLOWEST_PER_MINUTE = 16,

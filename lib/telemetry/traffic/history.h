@@ -14,8 +14,6 @@
 
 #include "telemetry/traffic/ring.h"
 
-#define TRAFFIC_METHOD "/tercet.Router/Traffic"
-
 enum {
     TRAFFIC_SERIES_MAX = 256,
     TRAFFIC_IDLE_S = 900,

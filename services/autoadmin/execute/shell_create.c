@@ -2,6 +2,7 @@
 
 #include "../observe/shell_groups.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/unary.h"
 #include "shell_execute.h"
 
@@ -70,7 +71,7 @@ static void start_create(const struct catalog *system, const struct shell_view *
     if (table) {
         shell_create_pack(p, a->replica_id, table, v->encryption, &request);
         err =
-            rpc_unary(system->rpc, system->addrs[a->node_index], "/tercet.Storage/CreateReplica",
+            rpc_unary(system->rpc, system->addrs[a->node_index], RPC_STORAGE_CREATE_REPLICA,
                       tc_buf_slice(&request), SHELL_CONTROL_DEADLINE_MS, on_create_response, slot);
     }
     tc_buf_deinit(&request);

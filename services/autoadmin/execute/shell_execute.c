@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "cluster/catalog/reshape.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 #include "shell_create.h"
 #include "shell_execute_private.h"
@@ -70,8 +71,7 @@ static tc_err create_recorded(struct catalog *system, const struct shell_view *v
 static tc_err delete_replica(struct catalog *system, const struct plan_action *a) {
     Tercet__Pb__DeleteReplicaRequest request = TERCET__PB__DELETE_REPLICA_REQUEST__INIT;
     request.group_id = a->group_id;
-    tc_err err =
-        shell_control(system, a->node_index, "/tercet.Storage/DeleteReplica", &request.base);
+    tc_err err = shell_control(system, a->node_index, RPC_STORAGE_DELETE_REPLICA, &request.base);
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 

@@ -2,6 +2,7 @@
  * autoadmin stops. */
 #include "../observe/shell_groups.h"
 #include "base/assert.h"
+#include "proto/methods.h"
 #include "shell_execute_private.h"
 
 tc_err shell_change_replica(struct catalog *system, const struct shell_view *v,
@@ -17,21 +18,21 @@ tc_err shell_change_replica(struct catalog *system, const struct shell_view *v,
     request.group_id = a->group_id;
     request.remove_replica_id = a->replica_id;
     request.add = &add;
-    return shell_control(system, a->leader_node, "/tercet.Storage/ChangeReplica", &request.base);
+    return shell_control(system, a->leader_node, RPC_STORAGE_CHANGE_REPLICA, &request.base);
 }
 
 tc_err shell_heal_replica(struct catalog *system, const struct plan_action *a) {
     Tercet__Pb__HealReplicaRequest request = TERCET__PB__HEAL_REPLICA_REQUEST__INIT;
     request.group_id = a->group_id;
     request.replica_id = a->replica_id;
-    return shell_control(system, a->leader_node, "/tercet.Storage/HealReplica", &request.base);
+    return shell_control(system, a->leader_node, RPC_STORAGE_HEAL_REPLICA, &request.base);
 }
 
 tc_err shell_transfer(struct catalog *system, const struct plan_action *a) {
     Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
     request.group_id = a->group_id;
     request.replica_id = a->replica_id;
-    return shell_control(system, a->leader_node, "/tercet.Storage/Transfer", &request.base);
+    return shell_control(system, a->leader_node, RPC_STORAGE_TRANSFER, &request.base);
 }
 
 /* The record omits the leader, which changes without the record being updated. */

@@ -2,6 +2,7 @@
  * deletion. */
 #include "base/assert.h"
 #include "engine/system/tombstone.h"
+#include "proto/methods.h"
 #include "shell_execute_private.h"
 
 static const Tercet__Pb__TableStatus ACTIVE = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
@@ -91,7 +92,7 @@ tc_err shell_set_schema(struct catalog *system, const struct shell_view *v,
     struct tc_slice schema = v->snapshot.tables[a->table_index].schema;
     request.group_id = a->group_id;
     request.schema = (ProtobufCBinaryData){schema.len, (uint8_t *)(uintptr_t)schema.data};
-    return shell_control(system, a->leader_node, "/tercet.Storage/SetSchema", &request.base);
+    return shell_control(system, a->leader_node, RPC_STORAGE_SET_SCHEMA, &request.base);
 }
 
 /* ---- deletion */

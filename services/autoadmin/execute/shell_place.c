@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "core/plan/place.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/unary.h"
 #include "schema/schema.h"
 #include "shell_create.h"
@@ -14,7 +15,7 @@ static tc_err create_replica(struct catalog *system, uint32_t node, const Tercet
                              Tercet__Pb__EncryptionTarget *encryption) {
     struct tc_buf request = {0}, answer = {0};
     shell_create_pack(p, replica_id, table, encryption, &request);
-    tc_err err = rpc_unary_wait(system->rpc, system->addrs[node], "/tercet.Storage/CreateReplica",
+    tc_err err = rpc_unary_wait(system->rpc, system->addrs[node], RPC_STORAGE_CREATE_REPLICA,
                                 tc_buf_slice(&request), SHELL_CONTROL_DEADLINE_MS, &answer);
     tc_buf_deinit(&request);
     tc_buf_deinit(&answer);

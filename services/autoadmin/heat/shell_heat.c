@@ -5,6 +5,7 @@
 #include "core/reshape/reshape.h"
 #include "env/posix/posix.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "proto/system.pb-c.h"
 #include "proto/table.pb-c.h"
 
@@ -68,7 +69,7 @@ static void update_layout(struct history *h, const struct model *m, uint64_t tab
 static struct catalog_response *poll_stores(struct rpc *rpc, const struct model *m,
                                             struct tc_arena *arena) {
     const struct catalog_fan fan = {
-        .rpc = rpc, .method = "/tercet.Storage/Activity", .deadline_ms = ACTIVITY_DEADLINE_MS};
+        .rpc = rpc, .method = RPC_STORAGE_ACTIVITY, .deadline_ms = ACTIVITY_DEADLINE_MS};
     const char **addrs = tc_arena_calloc(arena, m->node_count + 1, sizeof *addrs);
     struct catalog_response *responses =
         tc_arena_calloc(arena, m->node_count + 1, sizeof *responses);
@@ -158,5 +159,5 @@ static void serve_heatmap(void *user, struct rpc_call *call, struct tc_slice pay
 }
 
 struct rpc_method shell_heat_method(struct shell_heat *s) {
-    return (struct rpc_method){"/tercet.Autoadmin/Heatmap", serve_heatmap, s};
+    return (struct rpc_method){RPC_AUTOADMIN_HEATMAP, serve_heatmap, s};
 }

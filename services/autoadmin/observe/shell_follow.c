@@ -4,6 +4,7 @@
 #include "core/item/item.h"
 #include "proto/arena.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 
 enum {
@@ -89,7 +90,7 @@ static tc_err call_leader(const struct shell_observer *o, struct tc_buf *ret_res
     request.chain = o->position.chain;
     tc_buf_clear(ret_response);
     return proto_call(rpc_target(c->rpc, c->addrs[c->leader_index], CHANGES_DEADLINE_MS),
-                      "/tercet.Storage/SystemChanges", &request.base, ret_response);
+                      RPC_STORAGE_SYSTEM_CHANGES, &request.base, ret_response);
 }
 
 /* If the call fails, an ordinary read makes the catalog find the leader. */

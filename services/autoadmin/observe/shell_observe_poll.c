@@ -4,6 +4,7 @@
 #include "core/index/index.h"
 #include "proto/arena.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/rpc.h"
 #include "shell_observe_private.h"
 
@@ -38,7 +39,7 @@ static void prepare_call(struct shell_view *v, const struct calls *calls, uint32
 
 static void call_nodes(const struct shell_observer *o, const struct calls *calls) {
     const struct catalog_fan fan = {.rpc = o->system->rpc,
-                                    .method = "/tercet.Storage/NodeInfo",
+                                    .method = RPC_STORAGE_NODE_INFO,
                                     .deadline_ms = SHELL_REPORT_DEADLINE_MS,
                                     .requests = calls->requests};
     catalog_fan(&fan, calls->addrs, o->model.node_count, calls->responses);

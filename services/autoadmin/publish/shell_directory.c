@@ -7,6 +7,7 @@
 #include "core/cluster/format_levels.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 
 #include <sys/random.h>
 
@@ -177,7 +178,7 @@ static void push_directory(struct shell_directory *d, const struct catalog *c, s
         if (v->reports[i] && v->reports[i]->directory_version != draft->directory.version)
             addrs[i] = c->addrs[i];
     const struct catalog_fan fan = {.rpc = c->rpc,
-                                    .method = "/tercet.Storage/SetDirectory",
+                                    .method = RPC_STORAGE_SET_DIRECTORY,
                                     .request = tc_buf_slice(&payload),
                                     .deadline_ms = SHELL_DIRECTORY_DEADLINE_MS};
     catalog_fan(&fan, addrs, c->addr_count, responses);

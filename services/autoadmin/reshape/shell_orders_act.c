@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "cluster/catalog/reshape.h"
 #include "env/posix/posix.h"
+#include "proto/methods.h"
 #include "shell_orders_private.h"
 #include "shell_shards.h"
 
@@ -52,7 +53,7 @@ static tc_err request_split(const struct shell_order *o, struct catalog *c,
     request.key = o->message.key;
     request.left_group_id = o->children[0];
     request.right_group_id = o->children[1];
-    return shell_control(c, g->leader_node, "/tercet.Storage/Split", &request.base);
+    return shell_control(c, g->leader_node, RPC_STORAGE_SPLIT, &request.base);
 }
 
 static tc_err request_merge(const struct shell_order *o, struct catalog *c,
@@ -61,7 +62,7 @@ static tc_err request_merge(const struct shell_order *o, struct catalog *c,
     request.group_id = g->group_id;
     request.right_group_id = o->message.parents[1];
     request.merged_group_id = o->children[0];
-    return shell_control(c, g->leader_node, "/tercet.Storage/Merge", &request.base);
+    return shell_control(c, g->leader_node, RPC_STORAGE_MERGE, &request.base);
 }
 
 static tc_err request_reshape(const struct shell_order *o, struct catalog *c,
@@ -80,7 +81,7 @@ static tc_err request_seal(const struct shell_order *o, struct catalog *c,
     request.group_id = g->group_id;
     request.left_group_id = o->message.parents[0];
     request.merged_group_id = o->children[0];
-    return shell_control(c, g->leader_node, "/tercet.Storage/Seal", &request.base);
+    return shell_control(c, g->leader_node, RPC_STORAGE_SEAL, &request.base);
 }
 
 /* The record may already exist, because an earlier round wrote it. Healing may have updated it
@@ -163,8 +164,7 @@ static tc_err delete_copies(const struct shell_order *o, struct catalog *c,
     struct shell_span span = shell_groups_replicas(v, request.group_id);
     for (uint32_t i = span.first; i < span.end; i++) {
         const struct plan_replica *r = &v->snapshot.replicas[i];
-        tc_err err =
-            shell_control(c, r->node_index, "/tercet.Storage/DeleteReplica", &request.base);
+        tc_err err = shell_control(c, r->node_index, RPC_STORAGE_DELETE_REPLICA, &request.base);
         if (first == TC_OK && err != TC_ENOTFOUND)
             first = err;
     }

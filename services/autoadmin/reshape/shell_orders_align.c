@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "cluster/catalog/reshape.h"
 #include "env/posix/posix.h"
+#include "proto/methods.h"
 #include "shell_orders_private.h"
 
 static bool has_member_on(const struct plan_group *g, uint32_t node) {
@@ -105,7 +106,7 @@ tc_err shell_order_transfer(const struct shell_order *o, struct catalog *c,
         Tercet__Pb__TransferRequest request = TERCET__PB__TRANSFER_REQUEST__INIT;
         request.group_id = g->group_id;
         request.replica_id = m->replica_id;
-        return shell_control(c, g->leader_node, "/tercet.Storage/Transfer", &request.base);
+        return shell_control(c, g->leader_node, RPC_STORAGE_TRANSFER, &request.base);
     }
     return TC_EUNAVAILABLE;
 }

@@ -8,6 +8,7 @@
 #include "list.h"
 #include "proto/bytes.h"
 #include "proto/heat.pb-c.h"
+#include "proto/methods.h"
 #include "replicas.h"
 
 enum {
@@ -95,7 +96,7 @@ static const Tercet__Pb__Heatmap *request_heatmap(struct view *v, uint64_t table
     Tercet__Pb__HeatmapRequest request = TERCET__PB__HEATMAP_REQUEST__INIT;
     request.table_id = table_id;
     request.span_ms = span_ms;
-    const struct roster_call call = {.method = "/tercet.Autoadmin/Heatmap",
+    const struct roster_call call = {.method = RPC_AUTOADMIN_HEATMAP,
                                      .request = &request.base,
                                      .reply_type = &tercet__pb__heatmap__descriptor};
     struct roster_members admins = roster_call_role(v->roster, "autoadmin", &call, v->arena);

@@ -8,6 +8,7 @@
 #include "cluster/admin/records.h"
 #include "cluster/admin/repair.h"
 #include "cluster/status/inventory.h"
+#include "proto/methods.h"
 
 enum {
     NAMES_AGE_MAX_MS = 30000,
@@ -15,7 +16,7 @@ enum {
 
 static void request_info(struct view *v, struct roster_members stores,
                          const Tercet__Pb__NodeInfoRequest *request) {
-    const struct roster_call call = {"/tercet.Storage/NodeInfo", &request->base,
+    const struct roster_call call = {RPC_STORAGE_NODE_INFO, &request->base,
                                      .reply_type = &tercet__pb__node_info_reply__descriptor};
     roster_call_members(v->roster, stores, &call, v->arena);
 }

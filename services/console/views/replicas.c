@@ -2,6 +2,7 @@
 
 #include "engine/system/paged_report.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "rpc/target.h"
 
 static void fetch_pages(struct view *v, const Tercet__Pb__NodeInfoRequest *request,
@@ -19,7 +20,7 @@ static void fetch_pages(struct view *v, const Tercet__Pb__NodeInfoRequest *reque
 }
 
 struct roster_members replicas_request(struct view *v, const Tercet__Pb__NodeInfoRequest *request) {
-    const struct roster_call call = {.method = NODE_INFO_METHOD,
+    const struct roster_call call = {.method = RPC_STORAGE_NODE_INFO,
                                      .request = &request->base,
                                      .reply_type = &tercet__pb__node_info_reply__descriptor};
     const struct roster_members stores =

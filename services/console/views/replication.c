@@ -6,6 +6,7 @@
 #include "cluster/status/region_health.h"
 #include "descriptor.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 
 static tc_err call_replicators(struct view *v, struct roster_members *ret_members) {
     struct catalog_replicators found;
@@ -16,7 +17,7 @@ static tc_err call_replicators(struct view *v, struct roster_members *ret_member
         at[i].address = found.at[i].record->addr;
     Tercet__Pb__RegionRequest request = TERCET__PB__REGION_REQUEST__INIT;
     request.status = true;
-    const struct roster_call call = {.method = CATALOG_REPLICATOR_METHOD,
+    const struct roster_call call = {.method = RPC_REPLICATOR_CALL,
                                      .request = &request.base,
                                      .reply_type = &tercet__pb__region_reply__descriptor};
     *ret_members = (struct roster_members){at, found.count};

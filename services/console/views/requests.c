@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/sort.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "telemetry/tracing/slowest.h"
 
 #include <inttypes.h>
@@ -113,7 +114,7 @@ tc_err view_requests(struct view *v) {
     request.window_s = (uint32_t)minutes * 60;
     request.table = text_parameter(v, "tableName");
     request.operation = text_parameter(v, "operation");
-    const struct roster_call call = {.method = TRACING_SLOWEST_METHOD,
+    const struct roster_call call = {.method = RPC_ROUTER_SLOWEST,
                                      .request = &request.base,
                                      .reply_type = &tercet__pb__slowest_reply__descriptor};
     const struct roster_members routers = roster_call_role(v->roster, "router", &call, v->arena);

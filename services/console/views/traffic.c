@@ -8,6 +8,7 @@
 #include "descriptor.h"
 #include "env/posix/posix.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "telemetry/traffic/history.h"
 
 #include <math.h>
@@ -126,7 +127,7 @@ static tc_err report(struct view *v, const char *table, const char *index) {
     request.minutes = period->minutes;
     request.table = proto_arena_text(v->arena, tc_slice_str(table));
     request.index = proto_arena_text(v->arena, tc_slice_str(index));
-    const struct roster_call call = {.method = TRAFFIC_METHOD,
+    const struct roster_call call = {.method = RPC_ROUTER_TRAFFIC,
                                      .request = &request.base,
                                      .reply_type = &tercet__pb__traffic_reply__descriptor};
     const struct roster_members routers = roster_call_role(v->roster, "router", &call, v->arena);

@@ -3,6 +3,7 @@
 #include "engine/system/system.h"
 #include "env/posix/millis.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 
 struct traffic *exec_traffic_new(void) {
     return traffic_new(posix_mono_ms());
@@ -27,5 +28,5 @@ static void serve_history(void *user, struct rpc_call *call, struct tc_slice pay
 }
 
 struct rpc_method exec_traffic_method(struct traffic *traffic) {
-    return (struct rpc_method){TRAFFIC_METHOD, serve_history, traffic};
+    return (struct rpc_method){RPC_ROUTER_TRAFFIC, serve_history, traffic};
 }

@@ -3,6 +3,7 @@
 
 #include "base/period.h"
 #include "daemon/discovery.h"
+#include "proto/methods.h"
 #include "rpc/unary.h"
 
 enum {
@@ -19,8 +20,8 @@ static bool send_copy(struct identity *id, const char *target, bool with_image) 
     pthread_mutex_lock(&id->mirror_lock);
     mirror_describe(&id->mirror, with_image, sent_ms, &request);
     pthread_mutex_unlock(&id->mirror_lock);
-    tc_err err = rpc_unary_wait(id->config.rpc, target, MIRROR_METHOD, tc_buf_slice(&request),
-                                DEADLINE_MS, &response);
+    tc_err err = rpc_unary_wait(id->config.rpc, target, RPC_IDENTITIES_EXCHANGE,
+                                tc_buf_slice(&request), DEADLINE_MS, &response);
     if (err == TC_OK) {
         pthread_mutex_lock(&id->mirror_lock);
         err = mirror_receive(&id->mirror, tc_buf_slice(&response), sent_ms, !id->reads_tables,

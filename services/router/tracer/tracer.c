@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "daemon/worker.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "telemetry/tracing/slowest.h"
 
 #include <stdio.h>
@@ -139,5 +140,5 @@ static void list_slowest(void *user, struct rpc_call *call, struct tc_slice payl
 }
 
 struct rpc_method tracer_method(struct tracer *t) {
-    return (struct rpc_method){TRACING_SLOWEST_METHOD, list_slowest, t};
+    return (struct rpc_method){RPC_ROUTER_SLOWEST, list_slowest, t};
 }

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/store/runtime/runtime.h"
+#include "proto/methods.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,21 +16,21 @@ enum {
 static const char *method_of(enum store_call_kind kind) {
     switch (kind) {
     case STORE_CALL_CREATE:
-        return "/tercet.Storage/CreateReplica";
+        return RPC_STORAGE_CREATE_REPLICA;
     case STORE_CALL_DELETE:
-        return "/tercet.Storage/DeleteReplica";
+        return RPC_STORAGE_DELETE_REPLICA;
     case STORE_CALL_ALIVE:
     case STORE_CALL_RELAY:
     case STORE_CALL_HOLDS:
-        return "/tercet.Storage/ReplicaAlive";
+        return RPC_STORAGE_REPLICA_ALIVE;
     case STORE_CALL_LOOKUP:
-        return "/tercet.Storage/GetPartition";
+        return RPC_STORAGE_GET_PARTITION;
     case STORE_CALL_ADDRESSES:
-        return ADDRBOOK_METHOD;
+        return RPC_CLUSTER_ADDRESSES;
     case STORE_CALL_DUPLICATE:
-        return "/tercet.Storage/NodeInfo";
+        return RPC_STORAGE_NODE_INFO;
     case STORE_CALL_PRESPLIT:
-        return "/tercet.Storage/Split";
+        return RPC_STORAGE_SPLIT;
     }
     return "";
 }

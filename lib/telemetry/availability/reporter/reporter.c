@@ -9,6 +9,7 @@
 #include "daemon/worker.h"
 #include "engine/system/system.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 #include "rpc/unary.h"
 #include "telemetry/availability/tally/tally.h"
 
@@ -108,11 +109,11 @@ static tc_err send_hour(struct availability_reporter *r, struct hour *h, bool is
     const char *target = r->config.scrubbers->items[r->scrubber];
     if (daemon_discovery_name(target)) /* any one of the instances will do */
         target = daemon_discovery_name(target);
-    tc_err err =
-        is_last ? rpc_unary_wait(r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
-                                 tc_buf_slice(&request), LAST_SEND_MS, &reply)
-                : stop_token_call(r->stop_token, r->config.rpc, target, AVAILABILITY_REPORT_METHOD,
-                                  tc_buf_slice(&request), SEND_MS, &reply);
+    tc_err err = is_last ? rpc_unary_wait(r->config.rpc, target, RPC_SCRUBBER_REPORT_AVAILABILITY,
+                                          tc_buf_slice(&request), LAST_SEND_MS, &reply)
+                         : stop_token_call(r->stop_token, r->config.rpc, target,
+                                           RPC_SCRUBBER_REPORT_AVAILABILITY, tc_buf_slice(&request),
+                                           SEND_MS, &reply);
     tc_buf_deinit(&request);
     tc_buf_deinit(&reply);
     if (err == TC_ESTALE || err == TC_EINVAL)

@@ -10,9 +10,6 @@
 #include "base/map.h"
 #include "proto/availability.pb-c.h"
 
-#define AVAILABILITY_REPORT_METHOD "/tercet.Scrubber/ReportAvailability"
-#define AVAILABILITY_READ_METHOD   "/tercet.Scrubber/Availability"
-
 enum {
     AVAILABILITY_VERSION = 1,
     AVAILABILITY_WINDOW_S = 300,

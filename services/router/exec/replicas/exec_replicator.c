@@ -5,6 +5,7 @@
 #include "cluster/catalog/replicator.h"
 #include "daemon/worker.h"
 #include "proto/arena.h"
+#include "proto/methods.h"
 #include "router/exec/records/exec_record.h"
 #include "rpc/unary.h"
 #include "telemetry/tracing/tracing.h"
@@ -155,7 +156,7 @@ static void try_next_daemon(struct calling *c) {
         proto_append(&packed, &c->request->base);
         if (op->req->trace)
             tracing_propagate(op->req->trace, c->step.id, &packed);
-        tc_err err = rpc_unary(r->rpc, c->addresses[c->tried++], CATALOG_REPLICATOR_METHOD,
+        tc_err err = rpc_unary(r->rpc, c->addresses[c->tried++], RPC_REPLICATOR_CALL,
                                tc_buf_slice(&packed), c->timeout_ms, on_reply, c);
         tc_buf_deinit(&packed);
         if (err == TC_OK)

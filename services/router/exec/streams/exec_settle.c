@@ -6,6 +6,7 @@
 #include "core/cluster/format_levels.h"
 #include "core/stream/capture.h"
 #include "daemon/worker.h"
+#include "proto/methods.h"
 #include "proto/stream.pb-c.h"
 #include "router/exec/records/exec_level.h"
 
@@ -34,7 +35,7 @@ static void call_settle(struct exec *e, const Tercet__Pb__TableDescriptor *d, ui
     if (d)
         request.table = d->name;
     request.wait_ms = wait_ms;
-    call.method = "/tercet.Streams/Settle";
+    call.method = RPC_STREAMS_SETTLE;
     call.request = &request.base;
     call.key = tc_hash64(tc_slice_str(request.table), 0);
     call.attempt_ms = wait_ms + SETTLE_ATTEMPT_MS;

@@ -2,6 +2,7 @@
  * take "not found" for the end of a shard, so every other failure must be a server error. */
 #include "base/hash.h"
 #include "base/minmax.h"
+#include "proto/methods.h"
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/exec_checksum.h"
 #include "router/exec/streams/exec_settle.h"
@@ -213,7 +214,7 @@ static void respond_with_streams(struct exec_op *op, const void *message) {
 
 void exec__list_streams(struct exec_op *op) {
     static const struct method method = {
-        "/tercet.Streams/List", &tercet__pb__list_streams_reply__descriptor, respond_with_streams};
+        RPC_STREAMS_LIST, &tercet__pb__list_streams_reply__descriptor, respond_with_streams};
     const struct api_list_streams *in = op->req->input;
     struct reading *r = begin_reading(op, &method);
     if (in->start_arn.data &&
@@ -246,9 +247,8 @@ static void respond_with_stream(struct exec_op *op, const void *message) {
 }
 
 void exec__describe_stream(struct exec_op *op) {
-    static const struct method method = {"/tercet.Streams/Describe",
-                                         &tercet__pb__describe_stream_reply__descriptor,
-                                         respond_with_stream};
+    static const struct method method = {
+        RPC_STREAMS_DESCRIBE, &tercet__pb__describe_stream_reply__descriptor, respond_with_stream};
     const struct api_describe_stream *in = op->req->input;
     const struct reading *r = begin_reading(op, &method);
     if (!parse_stream(op, in->arn))
@@ -277,7 +277,7 @@ static void respond_with_iterator(struct exec_op *op, const void *message) {
 }
 
 void exec__get_iterator(struct exec_op *op) {
-    static const struct method method = {"/tercet.Streams/GetIterator",
+    static const struct method method = {RPC_STREAMS_GET_ITERATOR,
                                          &tercet__pb__get_iterator_reply__descriptor,
                                          respond_with_iterator};
     static const Tercet__Pb__IteratorType types[] = {
@@ -323,9 +323,8 @@ static void respond_with_records(struct exec_op *op, const void *message) {
 }
 
 void exec__get_records(struct exec_op *op) {
-    static const struct method method = {"/tercet.Streams/GetRecords",
-                                         &tercet__pb__get_records_reply__descriptor,
-                                         respond_with_records};
+    static const struct method method = {
+        RPC_STREAMS_GET_RECORDS, &tercet__pb__get_records_reply__descriptor, respond_with_records};
     const struct api_get_records *in = op->req->input;
     struct reading *r = begin_reading(op, &method);
     struct tc_slice token;

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "engine/addrbook/exchange.h"
 #include "engine/store/replica/descriptor.h"
+#include "proto/methods.h"
 
 #include <stdlib.h>
 
@@ -150,7 +151,7 @@ void world_call_deliver(struct world_node *n, const struct world_parcel *p) {
         get_partition(n, p);
         return;
     }
-    if (strcmp(p->method, ADDRBOOK_METHOD) == 0) {
+    if (strcmp(p->method, RPC_CLUSTER_ADDRESSES) == 0) {
         report_addresses(n, p);
         return;
     }

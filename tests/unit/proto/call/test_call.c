@@ -1,5 +1,7 @@
 #include "proto/call.h"
 
+#include "proto/methods.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -20,7 +22,7 @@ static void replies_follow_the_outcome(void **state) {
     struct proto_target to = {respond, &err, "\x08\x05", 7};
     Tercet__Pb__ScrubMarkReply *mark;
     Tercet__Pb__ScrubPagesReply *pages;
-    assert_int_equal(proto_call(to, NODE_INFO_METHOD, NULL, NULL), TC_OK);
+    assert_int_equal(proto_call(to, RPC_STORAGE_NODE_INFO, NULL, NULL), TC_OK);
     assert_int_equal(proto_call_scrub_mark(to, NULL, &mark), TC_OK);
     assert_true(mark && mark->index == 5);
     tercet__pb__scrub_mark_reply__free_unpacked(mark, NULL);

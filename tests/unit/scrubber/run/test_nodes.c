@@ -3,6 +3,7 @@
 
 #include "engine/system/census.h"
 #include "proto/bytes.h"
+#include "proto/methods.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,7 +50,7 @@ static tc_err ask(void *user, const char *addr, const char *method, struct tc_sl
     struct fleet *f = user;
     size_t node = strtoul(addr, NULL, 10);
     (void)request, (void)deadline_ms;
-    assert_string_equal(method, NODE_INFO_METHOD);
+    assert_string_equal(method, RPC_STORAGE_NODE_INFO);
     f->queries++;
     if (node >= f->reachable)
         return TC_EUNAVAILABLE;
