@@ -18,6 +18,7 @@ LEFT_BYTES = 64 << 10  # a full disk keeps this much, less than one write of any
 class Disk:
     def __init__(self, image, path, size_bytes):
         self.image, self.path = pathlib.Path(image), pathlib.Path(path)
+        self.lies = False  # if set, later power cuts return the disk to its state after the next one
         self.path.mkdir(parents=True)
         with open(self.image, "wb") as f:
             f.truncate(size_bytes)
@@ -47,6 +48,10 @@ class Disk:
     def restore_power(self):
         """Only after every process that used it is gone: then mount runs ext4's own recovery."""
         self.unmount()
+        if self.lies:
+            saved = self.image.with_suffix(".saved")
+            source, target = (saved, self.image) if saved.exists() else (self.image, saved)
+            sh("cp", "--sparse=always", str(source), str(target))
         self.mount()
 
     def wipe(self):

@@ -1,6 +1,5 @@
 """What a run does with its time: random faults, or one kind of fault counted and timed."""
 import json
-import os
 import random
 
 import faults
@@ -172,18 +171,14 @@ class Smoke(Random):
 
 
 class LyingDisks(Random):
-    """A test of this harness: every disk says that it has synced and has not, then the power goes. Acknowledged writes are lost by
-    that, and the judges must say so."""
+    """A test of this harness: the disks lose acknowledged writes, and the checkers must say so. All disks return to the same moment,
+    because the cluster would notice any other loss and refuse to serve."""
     LOAD_S, SCRUBBED, TELLERS = 8.0, False, 0
 
-    def prepare(self, cluster):
-        for d in cluster.of("storage"):
-            d.control.set(lies=1)
-
     def run(self, runner):
-        os.sync()  # what was made before counts as old
-        runner.pause(self.LOAD_S)
-        runner.run(schedule.repeated_plan(self.o.seed, runner.cluster, "power", 0.0, 6.0), count=1)
+        for disk in runner.cluster.disks():
+            disk.lies = True
+        runner.run(schedule.repeated_plan(self.o.seed, runner.cluster, "power", 0.0, self.LOAD_S), count=2)
 
     def conclude(self, run):
         caught = [v.why for _, _, v in run.bad if v.ok is False]

@@ -31,7 +31,6 @@ struct chaos_control {
     _Atomic int64_t rate_ppm;     /* drift of all clocks since rate_base_ns */
     _Atomic int64_t rate_base_ns; /* in real CLOCK_BOOTTIME */
     _Atomic uint64_t given;       /* number of calls that the shim delayed or failed */
-    _Atomic uint64_t lies;        /* nonzero: syncs succeed but do nothing; also affects open */
 };
 
 #endif
