@@ -252,10 +252,11 @@ def test_every_format_resumes(imp, endpoint, layout):
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
-def test_ten_times_the_data_takes_no_more_memory(imp, layout):
+def test_ten_times_the_data_takes_no_more_memory(imp, layout, monkeypatch):
     """Compare the peak RSS after 3 MB and after 30 MB of one file."""
     begin, row, separator, end = LAYOUTS[layout]
     rows, value, peaks_kb = 10_000, "x" * 300, []
+    monkeypatch.setitem(imp.options["env"], "ASAN_OPTIONS", os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=0")  # reuse freed memory
     with subprocess.Popen([BIN / "tercet", "import", "-", "--table", TABLE, "--dry-run"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           text=True, **imp.options) as process:
         for part in range(10):
