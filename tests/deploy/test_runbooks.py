@@ -40,7 +40,7 @@ class Runbook:
 def on(datacenter, hosts, command):
     for host in hosts:
         done = datacenter.ssh(host, command)
-        assert done.returncode == 0, done
+        assert done.returncode == 0, f"{host}: {command}\n{done.stdout}{done.stderr}"
 
 
 def wipe(datacenter, *hosts):
