@@ -76,17 +76,27 @@ tc_err copy__check_catalog(struct copy_pass *p) {
     return err;
 }
 
-/* ---- the groups that a restore loads */
+/* ---- the groups and plans that a restore needs */
 
 static void list_groups(struct copy_pass *p, const uint64_t *group_ids, size_t count) {
     for (size_t i = 0; i < count; i++)
         (void)tc_map_put(&p->listed, tc_map_u64_key(&group_ids[i]), p);
 }
 
-static tc_err list_table(void *pass, struct tc_slice key, struct tc_slice item) {
+static tc_err list_plan(struct copy_pass *p, struct tc_slice item) {
     struct system_record r;
-    if (index_key_kind(key) != INDEX_KIND_ITEM || !system_key_is_of(key, SYSTEM_KIND_TABLE))
-        return TC_OK;
+    TC_TRY(system_decode(item, &r));
+    Tercet__Pb__BackupRecord *b = tercet__pb__backup_record__unpack(NULL, r.data.len, r.data.data);
+    if (b == NULL)
+        return TC_ECORRUPT;
+    if (b->plan[0])
+        (void)tc_map_put(&p->listed, tc_slice_str(b->plan), p);
+    tercet__pb__backup_record__free_unpacked(b, NULL);
+    return TC_OK;
+}
+
+static tc_err list_table(struct copy_pass *pass, struct tc_slice item) {
+    struct system_record r;
     TC_TRY(system_decode(item, &r));
     Tercet__Pb__TableDescriptor *d =
         tercet__pb__table_descriptor__unpack(NULL, r.data.len, r.data.data);
@@ -101,12 +111,28 @@ static tc_err list_table(void *pass, struct tc_slice key, struct tc_slice item) 
     return TC_OK;
 }
 
-bool copy__is_retired(struct copy_pass *p, uint64_t group_id) {
+static tc_err list_record(void *pass, struct tc_slice key, struct tc_slice item) {
+    if (index_key_kind(key) != INDEX_KIND_ITEM)
+        return TC_OK;
+    if (system_key_is_of(key, SYSTEM_KIND_BACKUP))
+        return list_plan(pass, item);
+    return system_key_is_of(key, SYSTEM_KIND_TABLE) ? list_table(pass, item) : TC_OK;
+}
+
+static bool is_unlisted(struct copy_pass *p, struct tc_slice name) {
     if (p->listed.count == 0 && p->copy->scratch_fs) {
         struct tc_buf problem = {0};
         list_groups(p, &(uint64_t){SYSTEM_GID}, 1);
-        p->has_listed_all = read_catalog(p, p->source, list_table, &problem) == TC_OK;
+        p->has_listed_all = read_catalog(p, p->source, list_record, &problem) == TC_OK;
         tc_buf_deinit(&problem);
     }
-    return p->has_listed_all && tc_map_get(&p->listed, tc_map_u64_key(&group_id)) == NULL;
+    return p->has_listed_all && tc_map_get(&p->listed, name) == NULL;
+}
+
+bool copy__is_retired(struct copy_pass *p, uint64_t group_id) {
+    return is_unlisted(p, tc_map_u64_key(&group_id));
+}
+
+bool copy__is_unused_plan(struct copy_pass *p, const char *key) {
+    return is_unlisted(p, tc_slice_str(key));
 }

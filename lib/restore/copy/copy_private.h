@@ -29,7 +29,7 @@ struct copy_pass {
     struct tc_map copied;        /* the ids of the groups that have a manifest in the source */
     struct tc_map absent;        /* the ids of the others that pruning keeps */
     struct tc_map ancestors;     /* the ids of the ended groups that the restore point needs */
-    struct tc_map listed;        /* the ids of the groups in the catalog, read on demand */
+    struct tc_map listed;        /* the catalog's group ids and plan keys, read on demand */
     struct tc_map plans;         /* the keys of the plans that were handled */
     struct tc_buf object;        /* the one that was read last */
     uint64_t previous_ms;        /* the target's restore point; 0: none */
@@ -108,6 +108,8 @@ TC_MUST_USE tc_err copy__check_catalog(struct copy_pass *p);
 /* Return true if the source's catalog is readable, and a restore would not load the group. Nodes
  * report the position of a split, merged or deleted group until they have removed it. */
 bool copy__is_retired(struct copy_pass *p, uint64_t group_id);
+/* Return true if the source's catalog is readable, and none of its backups has this plan. */
+bool copy__is_unused_plan(struct copy_pass *p, const char *key);
 
 /* ---- prune.c */
 

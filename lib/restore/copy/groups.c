@@ -319,12 +319,18 @@ tc_err copy__plan(struct copy_pass *p, const char *key) {
     return copy__object(p, key, /* crc= */ NULL);
 }
 
-/* A discarded history cannot be brought back in a copy, so its snapshots would be useless. */
+/* A discarded history cannot be brought back in a copy, so its snapshots would be useless.
+ * A plan outlives its backup, and its defects must then not hold up the copy. */
 static tc_err copy_plan(void *user, const char *key, uint64_t size_bytes) {
+    struct copy_pass *p = user;
+    const size_t defects_before = p->copy->defects.len;
     (void)size_bytes;
     if (tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT(RESTORE_PLAN_PREFIX PINS_UNDO_NAME)))
         return TC_OK;
-    return copy__plan(user, key);
+    TC_TRY(copy__plan(p, key));
+    if (p->copy->defects.len > defects_before && copy__is_unused_plan(p, key))
+        p->copy->defects.len = defects_before;
+    return TC_OK;
 }
 
 tc_err copy__plans(struct copy_pass *p) {

@@ -86,7 +86,10 @@ def test_a_lost_plan_is_reported_and_not_pruned(bank, tmp_path):
     wait_for_restore_point(bank.data / "archive")
     source = tmp_path / "source"  # the cluster would replace a plan in its own archive
     assert run(bank.data / "archive", "source").returncode == run(source, "earlier").returncode == 0
-    next(source.glob(pattern)).unlink()
+    plan = next(source.glob(pattern))
+    plan.write_bytes(b"damaged")
+    assert plan.name in run(source, "refused").stderr
+    plan.rename(source / "backups/deleted-00000000")  # no backup has this plan, so its damage does not matter
 
     assert run(source, "earlier", "--prune", "--verify").returncode == 0
     assert list((tmp_path / "earlier").glob(pattern))
