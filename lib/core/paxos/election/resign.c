@@ -168,6 +168,8 @@ bool paxos__reclaim_leadership(struct paxos *p) {
         return false;
     TC_PROBE("paxos: a leader that handed over to nobody leads again");
     TRACE(p, "nobody took " B_FMT " over -> campaign, its end is in writing", B_ARGS(ballot));
+    /* A successor whose disk hangs has taken the next round without announcing it. */
+    paxos__see_round(p, paxos_ballot(p->round_seen + 1, p->replica_id));
     paxos__campaign(p, ballot);
     return true;
 }
