@@ -308,6 +308,10 @@ tc_err copy__plan(struct copy_pass *p, const char *key) {
         tc_buf_printf(&c->defects, "%s is missing or damaged\n", key);
         return TC_OK;
     }
+    if (err == TC_EKEY) {
+        tc_buf_printf(&c->defects, "%s\n", objstore_error_text(c->source, err));
+        return TC_OK;
+    }
     if (err != TC_OK)
         return copy__note_read(p, key, err);
     for (size_t i = 0; err == TC_OK && i < plan->n_groups; i++)

@@ -41,9 +41,17 @@ void pins_deinit(struct pins *p) {
 
 /* ---- reading plans */
 
+static bool is_undo_plan(struct tc_slice key) {
+    return tc_slice_has_prefix(key, TC_SLICE_LIT(UNDO_PLANS));
+}
+
+/* A backup's plan can have the key of a lost archive. It then counts as damaged, so its backup
+ * retains the table's history. An undo plan has no record that would do so. */
 static tc_err read_plan(struct objstore *store, const char *key, struct pins__plan **ret) {
     Tercet__Pb__RestorePlan *plan = NULL;
     tc_err err = restore_plan_load(store, key, &plan);
+    if (err == TC_EKEY && !is_undo_plan(tc_slice_str(key)))
+        err = TC_ECORRUPT;
     if (err != TC_OK && err != TC_ECORRUPT)
         return err;
     size_t count = plan ? plan->n_groups : 0;
@@ -129,7 +137,7 @@ static bool is_unused(void *user, const char *key) {
 }
 
 tc_err pins_remove_plan(struct objstore *store, const char *key) {
-    if (tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT(UNDO_PLANS))) {
+    if (is_undo_plan(tc_slice_str(key))) {
         char prefix[OBJSTORE_KEY_BYTES_MAX + 1];
         const char *id = key + strlen(UNDO_PLANS);
         (void)snprintf(prefix, sizeof prefix, PINS_UNDO_PREFIX "%.*s/", (int)strcspn(id, "-"), id);
@@ -143,7 +151,7 @@ static bool has_undo_plan(const struct pins *p) {
     struct tc_slice key;
     void *value;
     for (size_t at = 0; tc_map_next(&p->plans, &at, &key, &value);)
-        if (tc_slice_has_prefix(key, TC_SLICE_LIT(UNDO_PLANS)))
+        if (is_undo_plan(key))
             return true;
     return false;
 }

@@ -39,6 +39,7 @@ def test_trimmed_groups_and_children_of_a_split_are_backed_up_again(trimming):
     for table in tables:
         write(db, table, keys)
     old_backup = back_up(db, "divided")
+    wait_for("the backup's plan", 30, lambda: any(cluster.data.glob("archive/backups/*")))
     assert cluster.scrub()[0] == 0  # the scrubber has read the bundles
     wait_for("the logs are trimmed", 90, lambda: all(r["base"] > 200 for t in tables for _, r in cluster.replicas(t)))
 
@@ -56,6 +57,12 @@ def test_trimmed_groups_and_children_of_a_split_are_backed_up_again(trimming):
     restart_archiver(cluster, resets=False)
     for table in tables:
         assert restored_keys(db, back_up(db, table), f"{table}-copy") == keys | {"later"}
+    # A plan that is stored in the second after the loss still has the lost archive's key.
+    shutil.copytree(cluster.data / "lost/backups", cluster.data / "archive/backups", dirs_exist_ok=True)
+    cluster.kill("scrubber-a")
+    cluster.one("start", "scrubber-a")
+    cluster.wait_until_listening("scrubber-a")
+    assert cluster.scrub()[0] == 0
     wait_for_restore_point(cluster.data / "archive")
     (cluster.data / "copy").mkdir()
     cluster.tercet("archive", "copy", f"dir:{cluster.data}/archive", f"dir:{cluster.data}/copy", "--data", cluster.data)
