@@ -306,8 +306,9 @@ static void principals_are_rewritten_in_place(void **state) {
 #define MAP(who)                                                                                   \
     policy_map_principals(GRANT(who).items->policy, caller.account, to_id, NULL, &out, &diag)
     assert_int_equal(MAP("['*', '" IAM "user\\/u' ]"), TC_OK);
-    assert_string_equal(output(),
-                        json(DOCUMENT(ALLOW_ALL ",'Principal':{'AWS':['*', 'AIDA1' ]}")).data);
+    assert_string_equal(
+        output(),
+        (const char *)json(DOCUMENT(ALLOW_ALL ",'Principal':{'AWS':['*', 'AIDA1' ]}")).data);
     assert_int_equal(MAP("'" IAM "user/v'"), TC_EINVAL);
     assert_non_null(strstr(diag.message, "user/v\" does not exist"));
     assert_int_equal(MAP("'111111111111'"), TC_EINVAL);
