@@ -222,7 +222,7 @@ static bool is_survey_due(const struct autoadmin *a, uint64_t now_ns) {
 
 /* Discover storage nodes that were added, removed or moved since the last check. */
 static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
-    bool at_rest = a->catalog_available && !a->busy && !a->healing;
+    bool at_rest = a->catalog_available && a->stores.has_directory && !a->busy && !a->healing;
     if (a->stores_ns != 0 &&
         (at_rest ? !is_survey_due(a, now_ns) : now_ns < a->stores_ns + FIND_MS * UINT64_C(1000000)))
         return;

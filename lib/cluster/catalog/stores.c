@@ -216,14 +216,14 @@ static void add_from_address_book(struct catalog_stores *s, const Tercet__Pb__Ad
     free_list(&current);
 }
 
-static void add_unknown_seeds(struct catalog_stores *s, struct list *next, bool has_directory) {
+static void add_unknown_seeds(struct catalog_stores *s, struct list *next) {
     for (size_t i = 0; i < s->seed_count; i++) {
         if (find_id(next, s->seed_ids[i]) || find_addr(next, s->seeds[i]))
             continue;
         enum seed kind = identify_seed(s, i);
         if (kind == SEED_STORE)
             add_store(s, next, s->seed_ids[i], s->seeds[i]);
-        else if (kind == SEED_UNREACHABLE && !has_directory)
+        else if (kind == SEED_UNREACHABLE && !s->has_directory)
             add_store(s, next, unknown_store_id, s->seeds[i]);
     }
 }
@@ -258,7 +258,8 @@ bool catalog_stores_find(struct catalog_stores *s) {
         return false;
     struct list next = new_list(book->n_stores + s->seed_count);
     add_from_address_book(s, book, &next);
-    add_unknown_seeds(s, &next, lists_any(book));
+    s->has_directory = lists_any(book);
+    add_unknown_seeds(s, &next);
     tercet__pb__address_book__free_unpacked(book, NULL);
     return adopt_list(s, &next);
 }

@@ -42,7 +42,8 @@ struct catalog_stores {
     struct catalog_store *at;
     const char **addrs; /* the addresses in `at` */
     size_t count;
-    size_t turn; /* index of the node to query first */
+    bool has_directory; /* the list includes the nodes of the node directory */
+    size_t turn;        /* index of the node to query first */
 };
 
 /* Initialize the node list to the seeds. Sends no requests. */

@@ -4,6 +4,7 @@
 #include "../observe/shell_groups.h"
 #include "base/minmax.h"
 #include "cluster/catalog/fan.h"
+#include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
@@ -52,9 +53,9 @@ static void draft_node(struct draft *d, const struct catalog *c, const struct sh
     d->list[d->directory.n_nodes++] = n;
 }
 
-static bool lists_member(const struct draft *d, const Tercet__Pb__Member *m) {
+static bool lists_node(const struct draft *d, const char *node, const char *addr) {
     for (size_t i = 0; i < d->directory.n_nodes; i++)
-        if (strcmp(d->nodes[i].node, m->node) == 0 || strcmp(d->nodes[i].addr, m->addr) == 0)
+        if (strcmp(d->nodes[i].node, node) == 0 || strcmp(d->nodes[i].addr, addr) == 0)
             return true;
     return false;
 }
@@ -66,7 +67,7 @@ static void draft_system_members(struct draft *d, const struct shell_view *v) {
     const Tercet__Pb__Partition *p = span.first < span.end ? v->infos[span.first]->partition : NULL;
     for (size_t i = 0; p && i < p->n_members && i < PLAN_REPLICAS_PER_GROUP; i++) {
         const Tercet__Pb__Member *m = p->members[i];
-        if (lists_member(d, m))
+        if (lists_node(d, m->node, m->addr))
             continue;
         Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
         tercet__pb__directory_node__init(n);
@@ -79,10 +80,31 @@ static void draft_system_members(struct draft *d, const struct shell_view *v) {
     }
 }
 
+/* Return true if a store knows the cluster's nodes, but discovery has not asked it yet. */
+static bool is_discovery_behind(const struct catalog *c, const struct shell_view *v) {
+    for (size_t i = 0; c->stores && !c->stores->has_directory && i < c->addr_count; i++)
+        if (v->reports[i] && v->reports[i]->directory_version > 0)
+            return true;
+    return false;
+}
+
+/* Nothing would bring back the entry of a node that is down. */
+static void draft_undiscovered(struct draft *d, const Tercet__Pb__Directory *old) {
+    for (size_t i = 0; i < old->n_nodes; i++) {
+        if (lists_node(d, old->nodes[i]->node, old->nodes[i]->addr))
+            continue;
+        Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
+        *n = *old->nodes[i];
+        d->list[d->directory.n_nodes++] = n;
+    }
+}
+
 static void draft_fill(struct draft *d, const struct catalog *c, struct shell_view *v,
                        const struct shell_limits *limits) {
-    d->nodes = shell_view_alloc(v, c->addr_count + PLAN_REPLICAS_PER_GROUP, sizeof *d->nodes);
-    d->list = shell_view_alloc(v, c->addr_count + PLAN_REPLICAS_PER_GROUP, sizeof(void *));
+    size_t count_max =
+        c->addr_count + (v->directory ? v->directory->n_nodes : PLAN_REPLICAS_PER_GROUP);
+    d->nodes = shell_view_alloc(v, count_max, sizeof *d->nodes);
+    d->list = shell_view_alloc(v, count_max, sizeof(void *));
     tercet__pb__directory__init(&d->directory);
     d->directory.nodes = d->list;
     d->directory.heals_per_node = limits->pace.changes_per_node_max;
@@ -90,6 +112,8 @@ static void draft_fill(struct draft *d, const struct catalog *c, struct shell_vi
         draft_node(d, c, v, i);
     if (v->directory == NULL)
         draft_system_members(d, v);
+    else if (is_discovery_behind(c, v))
+        draft_undiscovered(d, v->directory);
 }
 
 static bool same_node(const Tercet__Pb__DirectoryNode *a, const Tercet__Pb__DirectoryNode *b) {
