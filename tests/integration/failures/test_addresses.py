@@ -126,15 +126,18 @@ def served(db, stamp, seconds=SERVED_S):
     return time.time() - began
 
 
-def moves(hand):
-    db = client(hand)
-
+def wait_for_table(db, name):
     def made():
         try:
-            return make_table(db, "things")
+            return make_table(db, name)
         except Exception:
             return None
     wait_for("a table can be created", 20, made)
+
+
+def moves(hand):
+    db = client(hand)
+    wait_for_table(db, "things")
     served(db, 0)
     took = []
     for stamp, moved in enumerate((["storage-a"], ["storage-a", "storage-b"], ["storage-a", "storage-b", "storage-c"]), 1):
@@ -153,6 +156,17 @@ def test_nodes_restart_at_other_addresses(hand):
     hand.storage("storage-a2")
     wait_for("the new node is found", 20, lambda: "storage-a2" in hand.nodes(hand.rpc["storage-c"]))
     assert hand.nodes(hand.rpc["storage-c"]) == ["storage-a", "storage-a2", "storage-b", "storage-c"]
+
+
+def test_a_stopped_node_is_remembered_if_discovery_is_late(hand):
+    """The first seed is a new node that knows no others, so autoadmin reaches the catalog while it knows only its seeds."""
+    db = client(hand)
+    wait_for_table(db, "before")
+    hand.stop("autoadmin-a", "storage-c")
+    hand.start("storage", "storage-a2")
+    wait_for("the new node", 20, lambda: hand.nodes(hand.rpc["storage-a2"]))
+    hand.start("autoadmin", "autoadmin-a", "--storage", ",".join(hand.rpc[f"storage-{n}"] for n in ("a2", "a", "b")))
+    wait_for_table(db, "after")
 
 
 def test_host_names_resolve_to_new_addresses(tmp_path):
