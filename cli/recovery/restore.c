@@ -109,9 +109,14 @@ static void print_losses(const struct cluster_restore *r) {
                "Incomplete      %.*s\n"
                "Requests for the missing groups fail, and so do requests for items in other tables "
                "that a\n"
-               "transaction with them has locked. Copy what you need from these tables, then "
-               "delete them.\n",
-               r->lost_groups, TC_SLICE_ARGS(tc_buf_slice(&r->incomplete)));
+               "transaction with them has locked. %s\n",
+               r->lost_groups, TC_SLICE_ARGS(tc_buf_slice(&r->incomplete)),
+               r->groups.damaged.len > 0
+                   ? "A table with a damaged record cannot be deleted, and stops\n"
+                     "healing. Copy the other tables to a new cluster, or restore to an earlier "
+                     "time:\n"
+                     "docs/runbooks/lost-quorum.md#if-a-table-record-is-damaged"
+                   : "Copy what you need from these tables, then delete them.");
     (void)fflush(stdout);
 }
 
