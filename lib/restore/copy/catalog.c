@@ -23,15 +23,20 @@ static uint64_t point_ms(void *user) {
     return p->copy->point_ms;
 }
 
+static Tercet__Pb__BackupRecord *decode_backup(struct tc_slice item) {
+    struct system_record r;
+    if (system_decode(item, &r) != TC_OK)
+        return NULL;
+    return tercet__pb__backup_record__unpack(NULL, r.data.len, r.data.data);
+}
+
 static tc_err check_record(void *user, struct tc_slice key, struct tc_slice item) {
     struct copy_pass *p = user;
     struct tc_buf *defects = &p->copy->defects;
     const size_t defects_before = defects->len;
-    struct system_record r;
     if (index_key_kind(key) != INDEX_KIND_ITEM || !system_key_is_of(key, SYSTEM_KIND_BACKUP))
         return TC_OK;
-    TC_TRY(system_decode(item, &r));
-    Tercet__Pb__BackupRecord *b = tercet__pb__backup_record__unpack(NULL, r.data.len, r.data.data);
+    Tercet__Pb__BackupRecord *b = decode_backup(item);
     if (b == NULL)
         return copy__note_read(p, "the record of a backup", TC_ECORRUPT);
     const tc_err err = b->plan[0] ? copy__plan(p, b->plan) : TC_OK;
@@ -84,12 +89,9 @@ static void list_groups(struct copy_pass *p, const uint64_t *group_ids, size_t c
 }
 
 static tc_err list_plan(struct copy_pass *p, struct tc_slice item) {
-    struct system_record r;
-    TC_TRY(system_decode(item, &r));
-    Tercet__Pb__BackupRecord *b = tercet__pb__backup_record__unpack(NULL, r.data.len, r.data.data);
-    if (b == NULL)
-        return TC_ECORRUPT;
-    if (b->plan[0])
+    Tercet__Pb__BackupRecord *b = decode_backup(item);
+    p->has_damaged_backup |= b == NULL;
+    if (b && b->plan[0])
         (void)tc_map_put(&p->listed, tc_slice_str(b->plan), p);
     tercet__pb__backup_record__free_unpacked(b, NULL);
     return TC_OK;
@@ -134,5 +136,5 @@ bool copy__is_retired(struct copy_pass *p, uint64_t group_id) {
 }
 
 bool copy__is_unused_plan(struct copy_pass *p, const char *key) {
-    return is_unlisted(p, tc_slice_str(key));
+    return is_unlisted(p, tc_slice_str(key)) && !p->has_damaged_backup;
 }

@@ -35,6 +35,7 @@ struct copy_pass {
     uint64_t previous_ms;        /* the target's restore point; 0: none */
     bool lacks_point; /* a defect affects the new restore point, and not only older history */
     bool has_listed_all;
+    bool has_damaged_backup; /* whose record may name any plan */
     bool has_committed;
     uint64_t groups_done;
     uint64_t group_count;

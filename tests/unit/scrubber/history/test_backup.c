@@ -1,6 +1,7 @@
 /* Tests backups, their restore plans, and transactions whose primary table has no history. */
 #include "core/index/index_aux.h"
 #include "engine/archive/trim.h"
+#include "restore/copy/copy_private.h"
 #include "restore/plan/plan.h"
 #include "restore/recovery/restore_private.h"
 #include "rig.h"
@@ -388,6 +389,21 @@ static void a_sealed_primary_is_not_taken_for_a_deleted_one(void **state) {
     expect(r, at_ms, TABLE, "a=1 ");
 }
 
+static void a_damaged_backup_record_hides_no_retired_group_from_a_copy(void **state) {
+    struct rig *r = *state;
+    put_record(r, &(struct system_record){TC_SLICE_LIT(SYSTEM_KIND_BACKUP), TC_SLICE_LIT("b"), 1,
+                                          TC_SLICE_LIT("\xff")});
+    fake_archive_archive(&r->archive, r->system);
+    struct archive_copy c = {.scratch_fs = r->archive.env.fs,
+                             .scratch_dir = r->archive.env.dir,
+                             .point_ms = r->archive.now_ms};
+    struct copy_pass p = {.copy = &c, .source = r->archive.store};
+    assert_false(copy__is_unused_plan(&p, "backups/b-00000000"));
+    assert_false(copy__is_retired(&p, 7));
+    assert_true(copy__is_retired(&p, 9));
+    tc_map_deinit(&p.listed);
+}
+
 int backup_tests(void) {
     const struct CMUnitTest tests[] = {
         BOTH(a_planned_backup_needs_no_other_table_manifest_or_node),
@@ -404,6 +420,7 @@ int backup_tests(void) {
         BOTH(a_sealed_primary_is_not_taken_for_a_deleted_one),
         BOTH(a_damaged_table_record_is_not_a_deleted_table),
         BOTH(a_cluster_restore_reports_damaged_table_records),
+        BOTH(a_damaged_backup_record_hides_no_retired_group_from_a_copy),
         BOTH(an_outcome_that_no_log_shows_is_not_guessed),
     };
     return cmocka_run_group_tests_name("backups", tests, NULL, NULL);
