@@ -1,5 +1,6 @@
 #include "restore/recovery/offline_node.h"
 
+#include "base/assert.h"
 #include "daemon/process/directory_lock.h"
 #include "engine/archive/tails.h"
 #include "engine/store/store.h"
@@ -69,6 +70,7 @@ bool offline_node_lock(const struct offline_node *n) {
 }
 
 bool offline_node_open_store(struct offline_node *n) {
+    TC_ASSERT(n->archive != NULL && n->store == NULL);
     struct tc_buf diag = {0};
     struct store_env env = {.fs = &n->fs.fs,
                             .clock = &n->clock.clock,

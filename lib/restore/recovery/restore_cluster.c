@@ -203,6 +203,7 @@ static tc_err rewind_restore_point(const struct cluster_restore *j) {
 }
 
 static bool rewind_group(struct cluster_restore *j, uint64_t group_id) {
+    TC_ASSERT(j->state.is_rewinding);
     struct tc_buf object = {0}, why = {0};
     tc_err err = restore__load_timeline(j, group_id, &object);
     if (err != TC_OK)
@@ -220,6 +221,7 @@ static bool rewind_group(struct cluster_restore *j, uint64_t group_id) {
 /* Discard everything archived after the restore point. The timeline id is written last, so that
  * daemons that were left running drop whatever they have cached until then. */
 static bool rewind_archive(struct cluster_restore *j) {
+    TC_ASSERT(j->part == 1 && (j->lost_groups == 0 || j->allows_partial));
     size_t at = 0;
     struct tc_slice key;
     void *value;

@@ -1,5 +1,6 @@
 /* A restore into several nodes. Part 1 makes every decision, and is the only one that changes the
  * archived history. The other parts load their groups, report them, and wait. */
+#include "base/assert.h"
 #include "engine/archive/tails.h"
 #include "env/posix/millis.h"
 #include "objstore/walk.h"
@@ -44,6 +45,7 @@ static bool create_session(struct cluster_restore *j) {
 }
 
 bool restore__open_session(struct cluster_restore *j) {
+    TC_ASSERT(j->part == 1 && j->part_count > 1);
     if (j->state.session_id == 0 && !create_session(j))
         return false;
     if (j->on_session)
@@ -93,6 +95,7 @@ static bool gather_part(struct cluster_restore *j, uint64_t part) {
 }
 
 bool restore__gather_parts(struct cluster_restore *j) {
+    TC_ASSERT(j->state.session_id != 0);
     for (uint64_t part = 2; part <= j->part_count; part++)
         if (!gather_part(j, part))
             return false;
@@ -120,6 +123,7 @@ static bool find_report(const struct cluster_restore *j, uint64_t session_id, ui
 }
 
 static bool send_report(struct cluster_restore *j) {
+    TC_ASSERT(j->part > 1 && j->node.store == NULL);
     struct tc_buf report = {0}, timeline = {0};
     struct tc_slice key;
     void *done;
