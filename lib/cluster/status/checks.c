@@ -128,7 +128,8 @@ static void check_services(struct status *s) {
     static const struct status_advice
         unserved = {"TercetNothingServed", "Check that storage nodes in two zones are running.",
                     "docs/runbooks/failing-requests.md"},
-        no_admin = {"TercetNoAutoadmin", "Check that an autoadmin reaches the storage nodes.",
+        no_admin = {"TercetNoAutoadmin",
+                    "Check that an autoadmin reaches the storage nodes and logs no damaged record.",
                     "docs/runbooks/daemon-down.md"},
         no_jobs = {"TercetNoJobRunner",
                    "Start tercet-backup, or check its log for why it is waiting.",
