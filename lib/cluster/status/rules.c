@@ -397,6 +397,17 @@ static void warn_of_drains(struct status *s, const struct status_daemon *d) {
                            "{node} is being drained and accepts no replicas", one);
 }
 
+static void warn_of_shared_zones(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice shared = {
+        "", "Make sure that three zones have a storage node that accepts replicas.",
+        "docs/runbooks/drain.md"};
+    double groups = samples_value(d->report->metrics, "tercet_autoadmin_groups_sharing_zone");
+    if (groups > 0)
+        status_add(s, false, &shared,
+                   "%s: %.0f groups have two replicas in one zone, and lose their quorum with it",
+                   d->node, groups);
+}
+
 static void warn_of_unmatched_schedules(struct status *s, const struct status_daemon *d) {
     static const struct status_advice unmatched = {
         "", "Correct or remove that entry of --backup-schedules.", "docs/using/backups.md"};
@@ -465,6 +476,7 @@ void status_check_reports(struct status *s) {
     check_each(s, check_unscrubbed);
     check_each(s, check_uncompared);
     check_each(s, warn_of_drains);
+    check_each(s, warn_of_shared_zones);
     check_each(s, warn_of_unmatched_schedules);
     check_each(s, warn_of_slow_consumers);
 }

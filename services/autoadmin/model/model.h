@@ -143,6 +143,7 @@ struct model {
     uint32_t bucket_count; /* a power of two, or 0 */
     struct tc_map owners;  /* by table id */
     struct plan_rest totals;
+    uint32_t crowded_count; /* groups at rest with two members in one zone */
 
     struct tc_map records[MODEL_KINDS]; /* by name; the groups have the placement records */
     struct model_shared members;

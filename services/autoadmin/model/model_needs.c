@@ -32,6 +32,9 @@ void model__account(struct model *m, const struct model_group *g, int sign) {
     m->totals.changing += flags & CENSUS_CHANGING ? one : 0;
     if (leader == NULL || (flags & CENSUS_RETIRED))
         return;
+    /* A move or a log replica adds a fourth member, which may have to share a zone. */
+    if ((flags & CENSUS_CROWDED) && !(flags & (CENSUS_CHANGING | CENSUS_DEGRADED | CENSUS_NO_TREE)))
+        m->crowded_count += one;
     uint32_t load = (uint32_t)leader->state.load * CENSUS_LOAD_STEP;
     m->nodes[leader->node].totals.leader_weight += (uint64_t)sign * plan_leader_weight(load);
     for (uint32_t i = 0; i < g->replica_count; i++) {
@@ -108,6 +111,7 @@ static bool update_conditions(struct model *m, const struct plan_snapshot *s,
 static void check_all_groups(struct model *m) {
     m->stirred = true;
     m->totals = (struct plan_rest){0};
+    m->crowded_count = 0;
     for (uint32_t i = 0; i < m->node_count; i++)
         m->nodes[i].totals = (struct plan_node_rest){0};
     for (uint32_t i = 0; i < m->group_end; i++) {

@@ -139,6 +139,7 @@ void shell_gauges_set(struct shell_gauges *g, const struct autoadmin_metrics *m,
         if (v->focus.tables[i].whole &&
             v->descriptors[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
             set_table(m, v, v->descriptors[i]);
+    daemon_metric_set(m->groups_sharing_zone, v->model->crowded_count);
     set_draining(m->node_draining, v);
     daemon_metric_sweep(m->node_draining);
     note_largest(&g->replica_lag, v, replica_lag);
@@ -154,6 +155,7 @@ void shell_gauges_set(struct shell_gauges *g, const struct autoadmin_metrics *m,
 
 void shell_gauges_clear(struct shell_gauges *g, const struct autoadmin_metrics *m) {
     *g = (struct shell_gauges){0};
+    daemon_metric_set(m->groups_sharing_zone, 0);
     daemon_metric_sweep(m->node_draining);
     sweep_pass(m);
     sweep_pass(m); /* for the series that an unfinished pass has set */

@@ -167,6 +167,22 @@ static void a_draining_node_queues_its_groups_in_turns(void **state) {
     assert_int_equal(s.rest.waiting, 0);
 }
 
+static void a_shared_zone_is_counted_and_examined_when_a_third_returns(void **state) {
+    (void)state;
+    for (uint32_t i = 0; i < NODES; i++)
+        nodes[i].zone = tc_slice_str(addrs[i % 2]);
+    set_state(0, 5, (struct census_state){.flags = LEADER | CENSUS_CROWDED});
+    set_state(0, 10, (struct census_state){.flags = LEADER | CENSUS_CROWDED | CENSUS_CHANGING});
+    assert_int_equal(examine(false, 0), 0);
+    assert_int_equal(m.crowded_count, 1);
+    nodes[4].zone = tc_slice_str("c");
+    assert_int_equal(examine(false, 0), 1);
+    assert_int_equal(m.crowded_count, 1);
+    set_state(0, 5, (struct census_state){.flags = LEADER});
+    assert_int_equal(examine(false, 0), 0);
+    assert_int_equal(m.crowded_count, 0);
+}
+
 static void a_missed_change_is_detected_and_repaired(void **state) {
     (void)state;
     set_state(0, 5, (struct census_state){.flags = LEADER | CENSUS_DEGRADED});
@@ -245,6 +261,7 @@ int main(void) {
         TEST(a_survey_adds_the_tables_that_can_wait),
         TEST(the_pass_visits_every_table_at_a_limited_rate),
         TEST(a_draining_node_queues_its_groups_in_turns),
+        TEST(a_shared_zone_is_counted_and_examined_when_a_third_returns),
         TEST(a_missed_change_is_detected_and_repaired),
         TEST(random_changes_leave_the_model_equal_to_the_nodes),
         TEST(a_node_of_an_older_release_sends_reports),

@@ -227,6 +227,13 @@ static void a_missed_comparison_is_a_warning_despite_earlier_ones(void **state) 
     assert_int_equal(status_problem_count(&status), 0);
 }
 
+static void a_shared_zone_is_a_warning(void **state) {
+    (void)state;
+    check("autoadmin", "tercet_autoadmin_groups_sharing_zone 2", "");
+    assert_int_equal(status.finding_count, 1);
+    assert_int_equal(status_problem_count(&status), 0);
+}
+
 static void a_slow_consumer_is_a_warning(void **state) {
     (void)state;
     check("streams", "tercet_streams_iterator_age_seconds 3601", "");
@@ -309,6 +316,7 @@ int main(void) {
         cmocka_unit_test(a_router_that_stays_slow_is_reported),
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
         cmocka_unit_test(a_missed_comparison_is_a_warning_despite_earlier_ones),
+        cmocka_unit_test(a_shared_zone_is_a_warning),
         cmocka_unit_test(a_slow_consumer_is_a_warning),
         cmocka_unit_test(uptime_is_not_the_age_of_a_restore_point),
         cmocka_unit_test(archives_must_be_the_same),
