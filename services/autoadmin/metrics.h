@@ -24,7 +24,8 @@
     X(GAUGE, tables, "", "", "tables in the catalog")                                              \
     X(GAUGE, groups_unhealthy, "", "",                                                             \
       "groups that have no leader or fewer than three reachable storage replicas")                 \
-    X(GAUGE, groups_sharing_zone, "", "", "otherwise healthy groups with two replicas in one zone") \
+    X(GAUGE, groups_sharing_zone, "", "",                                                          \
+      "otherwise healthy groups with two replicas in one zone")                                    \
     X(GAUGE, groups_changing, "", "",                                                              \
       "groups that are changing their members or copying a replica")                               \
     X(GAUGE, groups_waiting, "", "", "groups that need a membership change and are queued for it") \
