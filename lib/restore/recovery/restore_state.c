@@ -42,7 +42,6 @@ static void parse_settings(struct restore_state *s, const char *line) {
         *s = parsed;
 }
 
-/* An incomplete line from an interrupted run is ignored. */
 static void parse_progress_line(struct restore_state *s, const char *line) {
     struct restore_done d;
     uint64_t group_id = 0;
@@ -70,6 +69,7 @@ static bool sync_progress(const struct restore_state *s) {
     return fflush(s->file) == 0 && fdatasync(fileno(s->file)) == 0;
 }
 
+/* An incomplete last line is ignored and cut off, so that the next line does not continue it. */
 bool restore_state_open(const char *directory, struct restore_state *ret) {
     char line[RESTORE_ARCHIVE_BYTES + 16];
     *ret = (struct restore_state){.part = 1, .part_count = 1};
@@ -78,12 +78,19 @@ bool restore_state_open(const char *directory, struct restore_state *ret) {
         return false;
     if (!open_progress_file(ret, "re"))
         return errno == ENOENT;
-    while (fgets(line, sizeof line, ret->file))
+    off_t valid_bytes = 0;
+    while (fgets(line, sizeof line, ret->file)) {
+        if (strchr(line, '\n') == NULL)
+            continue;
         parse_progress_line(ret, line);
+        valid_bytes = ftello(ret->file);
+    }
     const bool complete = ferror(ret->file) == 0;
     (void)fclose(ret->file);
     ret->file = NULL;
-    return complete && (ret->at_ms == 0 || open_progress_file(ret, "ae"));
+    if (!complete || ret->at_ms == 0)
+        return complete;
+    return open_progress_file(ret, "ae") && ftruncate(fileno(ret->file), valid_bytes) == 0;
 }
 
 /* ---- beginning and ending */
