@@ -439,6 +439,24 @@ static void test_session(void **state) {
     rig_free(r);
 }
 
+static void test_ignored_range_and_if_match(void **state) {
+    (void)state;
+    struct rig *r = rig_new();
+    struct tc_buf got = {0};
+    const struct tc_slice text = TC_SLICE_LIT("xy");
+    add_response(r, "200 OK", "xy"); /* the whole object, which has the length of the range */
+    add_response(r, "200 OK", "");
+    add_response(r, "412 Precondition Failed", ERROR("PreconditionFailed"));
+    add_response(r, "204 No Content", "");
+    add_response(r, "200 OK", ""); /* If-Match is ignored only for the deleted probe object */
+    start_servers(r);
+    assert_int_equal(objstore_get_range(r->store, "a", 1, 2, &got), TC_EINTERNAL);
+    assert_null(got.data);
+    assert_int_equal(objstore_replace(r->store, "a", &text, text), TC_EUNSUPPORTED);
+    stop_servers(r);
+    rig_free(r);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pages),
@@ -462,6 +480,7 @@ int main(void) {
         cmocka_unit_test(test_redirect_is_followed_once),
         cmocka_unit_test(test_redirect_to_another_host_is_rejected),
         cmocka_unit_test(test_session),
+        cmocka_unit_test(test_ignored_range_and_if_match),
         cmocka_unit_test(test_role_addresses),
         cmocka_unit_test(test_role_responses),
         cmocka_unit_test(test_role_renewal),

@@ -40,5 +40,6 @@ uint64_t decide(struct rig *r, const char *names, uint64_t number);
 
 int backup_tests(void);
 int loss_tests(void);
+int recovery_tests(void);
 
 #endif
