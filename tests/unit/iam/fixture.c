@@ -68,5 +68,5 @@ enum iam_error run(const char *fmt, ...) {
 }
 
 int main(void) {
-    return protocol_tests() + account_tests() + caller_tests() + action_tests();
+    return protocol_tests() + account_tests() + caller_tests() + action_tests() + ring_tests();
 }

@@ -49,5 +49,6 @@ int account_tests(void);
 int action_tests(void);
 int caller_tests(void);
 int protocol_tests(void);
+int ring_tests(void);
 
 #endif

@@ -1,6 +1,8 @@
 /* The rules of IAM actions. tests/integration/access/test_iam.py checks the shapes of replies. */
 #include "fixture.h"
 
+#include "iam/sts/sts.h"
+
 #define TAG(n, key, value) "&Tags.member." #n ".Key=" key "&Tags.member." #n ".Value=" value
 #define ALLOW_IF(action, test, key, value)                                                         \
     POLICY({                                                                                       \
@@ -145,6 +147,60 @@ static void test_a_repeated_revocation_is_written(void **state) {
     }
 }
 
+static void test_missing_documents_and_boundaries(void **state) {
+    (void)state;
+    OK("CreateUser&UserName=ann");
+    OK("PutUserPolicy&UserName=ann&PolicyName=p&PolicyDocument=" ALLOW("*", "*"));
+    FAILS(IAM_NO_SUCH_ENTITY, "DeleteUserPolicy&UserName=ann&PolicyName=q");
+    FAILS(IAM_NO_SUCH_ENTITY, "DeleteUserPermissionsBoundary&UserName=ann");
+    OK("CreatePolicy&PolicyName=limit&PolicyDocument=" ALLOW("*", "*"));
+    FAILS(IAM_NO_SUCH_ENTITY, "GetPolicyVersion&VersionId=v2&PolicyArn=" LIMIT);
+    FAILS(IAM_NO_SUCH_ENTITY, "DeletePolicyVersion&VersionId=v2&PolicyArn=" LIMIT);
+}
+
+static void test_invalid_changes_to_a_provider(void **state) {
+    (void)state;
+    const char *create = "CreateOpenIDConnectProvider&Url=https://a.invalid";
+    const char *arn = "OpenIDConnectProviderArn=" IAM_ARN_PREFIX "oidc-provider/a.invalid";
+    FAILS(IAM_INVALID_INPUT, "%s&ThumbprintList.member.1=%039dg", create, 0);
+    OK("%s&ThumbprintList.member.1=%039dF", create, 0);
+    FAILS(IAM_INVALID_INPUT, "UpdateOpenIDConnectProviderThumbprint&%s&ThumbprintList.member.1=%039dg", arn, 0);
+    for (int i = 1; i <= 101; i++)
+        FAILS(i > 100 ? IAM_LIMIT_EXCEEDED : IAM_OK, "AddClientIDToOpenIDConnectProvider&%s&ClientID=%d", arn, i);
+    OK("AddClientIDToOpenIDConnectProvider&%s&ClientID=1", arn);
+    OK("RemoveClientIDFromOpenIDConnectProvider&%s&ClientID=101", arn);
+    assert_int_equal(entity(IAM_PROVIDER, "a.invalid")->record->n_client_ids, 100);
+}
+
+static void test_a_simulation_does_not_skip_an_invalid_policy(void **state) {
+    (void)state;
+    const char *request = "SimulateCustomPolicy&ActionNames.member.1=a:b&PolicyInputList.member.1=" ALLOW("*", "*");
+    OK("%s", request);
+    FAILS(IAM_INVALID_INPUT, "%s&PermissionsBoundaryPolicyInputList.member.1={", request);
+    FAILS(IAM_INVALID_INPUT, "%s&ResourcePolicy={", request);
+}
+
+static enum iam_error get_session_token(const struct iam_caller *caller, const struct crypto_ring *ring) {
+    const struct form form = {&(struct form_field){"Action", "GetSessionToken"}, 1};
+    const struct sts_call call = {.form = &form, .arena = &fx.arena, .caller = caller, .key_id = TC_SLICE_LIT("key"), .account = fx.account, .ring = ring, .random = &fx.random.random};
+    struct iam_reply reply = {0};
+    const struct sts_report report = sts_run(&call, &reply);
+    const enum iam_error error = reply.error;
+    iam_reply_deinit(&reply);
+    assert_int_equal(report.issued_key_id.len > 0, error == IAM_OK);
+    return error;
+}
+
+static void test_a_session_token_needs_a_user_and_the_ring(void **state) {
+    (void)state;
+    OK("CreateUser&UserName=ann");
+    struct iam_caller *ann = iam_caller_new(fx.account, entity(IAM_USER, "ann"));
+    assert_int_equal(get_session_token(ann, fx.ring), IAM_OK);
+    assert_int_equal(get_session_token(ann, NULL), IAM_SERVICE_UNAVAILABLE);
+    assert_int_equal(get_session_token(NULL, fx.ring), IAM_ACCESS_DENIED);
+    iam_caller_free(ann);
+}
+
 int action_tests(void) {
     const struct CMUnitTest tests[] = {
         TEST(test_a_delegate_cannot_escape_a_boundary),
@@ -154,6 +210,10 @@ int action_tests(void) {
         TEST(test_aws_managed_policies),
         TEST(test_the_work_of_a_simulation_is_limited),
         TEST(test_a_repeated_revocation_is_written),
+        TEST(test_missing_documents_and_boundaries),
+        TEST(test_invalid_changes_to_a_provider),
+        TEST(test_a_simulation_does_not_skip_an_invalid_policy),
+        TEST(test_a_session_token_needs_a_user_and_the_ring),
     };
     return cmocka_run_group_tests_name("actions", tests, NULL, NULL);
 }

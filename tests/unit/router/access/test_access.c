@@ -62,11 +62,62 @@ static void the_canaries_key_only_probes(void **state) {
     assert_false(canary_may(OP("ListTables"), ""));
 }
 
+static void a_policy_binds_root_in_the_region_that_it_signs_for(void **state) {
+    char document[] = "{\"Statement\":{\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"*\","
+                      "\"Resource\":\"arn:aws:dynamodb:local:" API_ACCOUNT_ID ":table/named\"}}";
+    Tercet__Pb__ResourcePolicy policy = {.document = document};
+    const Tercet__Pb__TableDescriptor d = {
+        .name = (char[]){"named"}, .version = 1, .policy = &policy};
+    const struct api_get_item in = {.table_name = TC_SLICE_LIT("named")};
+    struct api_request get = {.op = OP("GetItem"), .input = &in, .region = TC_SLICE_LIT("local")};
+    (void)state;
+    assert_false(is_allowed(get, &d));
+    get.region = TC_SLICE_LIT("us-east-1");
+    assert_true(is_allowed(get, &d));
+}
+
+/* The router has not loaded the identities. */
+struct iam_account *__wrap_api_account(const struct api_request *req) {
+    (void)req;
+    return NULL;
+}
+
+/* Return the error of a request for an explanation. `principal` may be NULL. */
+static enum api_error explain(bool is_canary, const char *principal, const char *source_ip) {
+    struct http_head head = {.header_count = 1};
+    head.headers[0] =
+        (struct http_header){TC_SLICE_LIT("x-amz-tercet-source-ip"), tc_slice_str(source_ip)};
+    if (principal)
+        head.headers[head.header_count++] =
+            (struct http_header){TC_SLICE_LIT("x-amz-tercet-principal"), tc_slice_str(principal)};
+    struct tc_arena arena = {0};
+    struct tc_buf message = {0};
+    struct http_request http = {.head = &head};
+    struct api_request req = {.arena = &arena, .is_canary = is_canary, .http = &http};
+    access_begin(&req, "us-east-1");
+    const enum api_error error = access_explain_begin(req.access, &message);
+    assert_true(message.len > 0 && req.access->explaining == NULL);
+    tc_buf_deinit(&message);
+    tc_arena_deinit(&arena);
+    return error;
+}
+
+static void requests_that_cannot_be_explained(void **state) {
+    (void)state;
+    assert_int_equal(explain(true, "user/ann", "::1"), API_ACCESS_DENIED);
+    assert_int_equal(explain(false, NULL, "::1"), API_VALIDATION);
+    assert_int_equal(explain(false, "user/\xff", "::1"), API_VALIDATION);
+    assert_int_equal(explain(false, "user/ann", "::1/128"), API_VALIDATION);
+    assert_int_equal(explain(false, "user/ann", "::1"), API_SERVICE_UNAVAILABLE);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(undeclared_operations_and_tables_are_denied),
         cmocka_unit_test(an_invalid_policy_allows_only_its_deletion),
         cmocka_unit_test(the_canaries_key_only_probes),
+        cmocka_unit_test(a_policy_binds_root_in_the_region_that_it_signs_for),
+        cmocka_unit_test(requests_that_cannot_be_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
