@@ -216,16 +216,22 @@ static void push_directory(struct shell_directory *d, const struct catalog *c, s
     d->pushed_ns = now_ns;
 }
 
-/* A new cluster starts at the highest format level that all its nodes support. After that, only the
- * operator raises the level. */
-static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_t *ret_level) {
+/* Return the highest format level that all reachable nodes read. */
+static uint32_t supported_level(const struct catalog *c, const struct shell_view *v) {
     uint32_t all = FORMAT_LEVEL_NEWEST;
-    *ret_level = v->format_level;
-    if (v->format_level > 0 || !v->snapshot.tables_read || newest_version(c, v) > 0)
-        return TC_OK;
     for (size_t i = 0; i < c->addr_count; i++)
         if (v->reports[i] && v->reports[i]->format_level < all)
             all = v->reports[i]->format_level;
+    return all;
+}
+
+/* A new cluster starts at the highest format level that all its nodes support. After that, only the
+ * operator raises the level. */
+static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_t *ret_level) {
+    *ret_level = v->format_level;
+    if (v->format_level > 0 || !v->snapshot.tables_read || newest_version(c, v) > 0)
+        return TC_OK;
+    const uint32_t all = supported_level(c, v);
     if (all <= 1)
         return TC_OK;
     struct system_record r = {TC_SLICE_LIT(SYSTEM_KIND_LEVEL), TC_SLICE_LIT("formats"), all,
@@ -236,14 +242,16 @@ static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_
 }
 
 /* An older autoadmin drops the cluster id when it rewrites the record, but the nodes keep theirs.
- */
+ * After a rollback has lost both, only the system group's leader can introduce a new id to the
+ * archive. None is therefore chosen while an older node could be that leader. */
 static tc_err cluster_id(const struct catalog *c, const struct shell_view *v, uint64_t *ret_id) {
     *ret_id = v->directory ? v->directory->cluster_id : 0;
     for (size_t i = 0; i < c->addr_count && *ret_id == 0; i++)
         *ret_id = v->reports[i] ? v->reports[i]->cluster_id : 0;
-    if (*ret_id == 0 && getrandom(ret_id, sizeof *ret_id, 0) != (ssize_t)sizeof *ret_id)
-        return TC_EUNAVAILABLE;
-    return TC_OK;
+    if (*ret_id != 0 || supported_level(c, v) < FORMAT_LEVEL_ARCHIVE_IDENTITY)
+        return TC_OK;
+    return getrandom(ret_id, sizeof *ret_id, 0) == (ssize_t)sizeof *ret_id ? TC_OK
+                                                                           : TC_EUNAVAILABLE;
 }
 
 tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c, struct shell_view *v,

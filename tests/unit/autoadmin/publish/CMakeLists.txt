@@ -1,0 +1,2 @@
+set(autoadmin ${PROJECT_SOURCE_DIR}/services/autoadmin)
+tc_test(autoadmin_publish LINK env_posix proto base SOURCES ${autoadmin}/publish/shell_directory.c)

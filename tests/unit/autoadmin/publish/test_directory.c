@@ -1,0 +1,94 @@
+/* Tests which cluster id the node directory gets during upgrades and rollbacks. */
+#include "autoadmin/observe/shell_encryption.h"
+#include "autoadmin/observe/shell_groups.h"
+#include "autoadmin/publish/shell_directory.h"
+#include "cluster/catalog/fan.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+/* ---- the catalog and the view */
+
+static Tercet__Pb__Directory *written;
+
+tc_err catalog_write(struct catalog *s, const struct system_record *r, uint64_t expected) {
+    (void)s, (void)expected;
+    written = tercet__pb__directory__unpack(NULL, r->data.len, r->data.data);
+    return TC_OK;
+}
+
+void catalog_fan(const struct catalog_fan *fan, const char *const *addrs, size_t count,
+                 struct catalog_response *ret_responses) {
+    (void)fan, (void)addrs, (void)count, (void)ret_responses;
+}
+
+void *shell_view_alloc(struct shell_view *v, size_t count, size_t size) {
+    return tc_arena_calloc(&v->arena, count, size);
+}
+
+const Tercet__Pb__DirectoryNode *shell_view_recorded(const struct shell_view *v,
+                                                     const struct catalog *system, size_t i) {
+    (void)v, (void)system, (void)i;
+    return NULL;
+}
+
+struct shell_span shell_groups_replicas(const struct shell_view *v, uint64_t group_id) {
+    (void)v, (void)group_id;
+    return (struct shell_span){0};
+}
+
+tc_err shell_encryption_record(struct catalog *c, const struct shell_view *v) {
+    (void)c, (void)v;
+    return TC_OK;
+}
+
+bool model_places_on(const struct model *m, struct tc_slice store_uuid) {
+    (void)m, (void)store_uuid;
+    return true;
+}
+
+/* ---- tests */
+
+/* The record has no id. The first node is upgraded and knows `kept_id`. */
+static uint64_t published_id(uint64_t kept_id, uint32_t second_level) {
+    const char *const addrs[] = {"a:1", "b:1"};
+    Tercet__Pb__NodeInfoReply first = TERCET__PB__NODE_INFO_REPLY__INIT, second = first;
+    Tercet__Pb__NodeInfoReply *reports[] = {&first, &second};
+    const struct plan_node nodes[] = {{.alive = true}, {.alive = true}};
+    struct shell_view v = {.snapshot.nodes = nodes, .reports = reports, .format_level = 2};
+    struct catalog c = {.addrs = addrs, .addr_count = 2};
+    struct shell_directory d = {0};
+    first.format_level = 4;
+    first.cluster_id = kept_id;
+    second.format_level = second_level;
+    written = NULL;
+    assert_int_equal(shell_directory_publish(&d, &c, &v, &(struct shell_limits){0}, 1), TC_OK);
+    assert_non_null(written);
+    const uint64_t id = written ? written->cluster_id : 0;
+    tercet__pb__directory__free_unpacked(written, NULL);
+    tc_arena_deinit(&v.arena);
+    return id;
+}
+
+static void an_id_is_chosen_only_when_every_node_can_present_it(void **state) {
+    (void)state;
+    assert_int_equal(published_id(0, 2), 0);
+    assert_int_not_equal(published_id(0, 3), 0);
+}
+
+static void an_id_that_a_node_has_kept_is_used_again(void **state) {
+    (void)state;
+    assert_int_equal(published_id(77, 2), 77);
+}
+
+int main(void) {
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_id_is_chosen_only_when_every_node_can_present_it),
+        cmocka_unit_test(an_id_that_a_node_has_kept_is_used_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
