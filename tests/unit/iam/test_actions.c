@@ -164,9 +164,11 @@ static void test_invalid_changes_to_a_provider(void **state) {
     const char *arn = "OpenIDConnectProviderArn=" IAM_ARN_PREFIX "oidc-provider/a.invalid";
     FAILS(IAM_INVALID_INPUT, "%s&ThumbprintList.member.1=%039dg", create, 0);
     OK("%s&ThumbprintList.member.1=%039dF", create, 0);
-    FAILS(IAM_INVALID_INPUT, "UpdateOpenIDConnectProviderThumbprint&%s&ThumbprintList.member.1=%039dg", arn, 0);
+    FAILS(IAM_INVALID_INPUT,
+          "UpdateOpenIDConnectProviderThumbprint&%s&ThumbprintList.member.1=%039dg", arn, 0);
     for (int i = 1; i <= 101; i++)
-        FAILS(i > 100 ? IAM_LIMIT_EXCEEDED : IAM_OK, "AddClientIDToOpenIDConnectProvider&%s&ClientID=%d", arn, i);
+        FAILS(i > 100 ? IAM_LIMIT_EXCEEDED : IAM_OK,
+              "AddClientIDToOpenIDConnectProvider&%s&ClientID=%d", arn, i);
     OK("AddClientIDToOpenIDConnectProvider&%s&ClientID=1", arn);
     OK("RemoveClientIDFromOpenIDConnectProvider&%s&ClientID=101", arn);
     assert_int_equal(entity(IAM_PROVIDER, "a.invalid")->record->n_client_ids, 100);
@@ -174,15 +176,23 @@ static void test_invalid_changes_to_a_provider(void **state) {
 
 static void test_a_simulation_does_not_skip_an_invalid_policy(void **state) {
     (void)state;
-    const char *request = "SimulateCustomPolicy&ActionNames.member.1=a:b&PolicyInputList.member.1=" ALLOW("*", "*");
+    const char *request =
+        "SimulateCustomPolicy&ActionNames.member.1=a:b&PolicyInputList.member.1=" ALLOW("*", "*");
     OK("%s", request);
     FAILS(IAM_INVALID_INPUT, "%s&PermissionsBoundaryPolicyInputList.member.1={", request);
     FAILS(IAM_INVALID_INPUT, "%s&ResourcePolicy={", request);
 }
 
-static enum iam_error get_session_token(const struct iam_caller *caller, const struct crypto_ring *ring) {
+static enum iam_error get_session_token(const struct iam_caller *caller,
+                                        const struct crypto_ring *ring) {
     const struct form form = {&(struct form_field){"Action", "GetSessionToken"}, 1};
-    const struct sts_call call = {.form = &form, .arena = &fx.arena, .caller = caller, .key_id = TC_SLICE_LIT("key"), .account = fx.account, .ring = ring, .random = &fx.random.random};
+    const struct sts_call call = {.form = &form,
+                                  .arena = &fx.arena,
+                                  .caller = caller,
+                                  .key_id = TC_SLICE_LIT("key"),
+                                  .account = fx.account,
+                                  .ring = ring,
+                                  .random = &fx.random.random};
     struct iam_reply reply = {0};
     const struct sts_report report = sts_run(&call, &reply);
     const enum iam_error error = reply.error;

@@ -243,5 +243,6 @@ int main(void) {
         BOTH(an_abandoned_transaction_is_never_visible),
         cmocka_unit_test_setup_teardown(a_damaged_bundle_is_reported, setup_bundled, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) + backup_tests() + loss_tests() + recovery_tests();
+    return cmocka_run_group_tests(tests, NULL, NULL) + backup_tests() + loss_tests() +
+           recovery_tests();
 }
