@@ -95,7 +95,7 @@ def test_what_is_throttled_is_left_over(cluster):
             code = e.response["Error"]["Code"]
             break
     assert code == "ProvisionedThroughputExceededException"
-    for _ in range(2):  # a unit that came back meanwhile takes one whole batch, on credit
+    for _ in range(100):  # the router may have run out before the table: up to 1,500 saved units remain, at 24 a batch
         both = db.batch_write_item(RequestItems={"narrow": writes[:12], "wide": writes[:12]}, ReturnConsumedCapacity="TOTAL")
         left = both["UnprocessedItems"]
         if left:
