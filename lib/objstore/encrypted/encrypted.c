@@ -16,6 +16,7 @@ static struct encrypted_store *wrapper_of(struct objstore *o) {
 struct encrypted_store *encrypted__begin(struct objstore *o) {
     struct encrypted_store *e = wrapper_of(o);
     e->why[0] = 0;
+    e->met_foreign_key = false;
     return e;
 }
 
@@ -32,6 +33,10 @@ tc_err encrypted__fail(struct encrypted_store *e, tc_err err, const char *format
 const char *objstore_access_failure(struct objstore *o) {
     const struct encrypted_store *e = wrapper_of(o);
     return e->access_failure[0] ? e->access_failure : NULL;
+}
+
+bool objstore_met_foreign_key(struct objstore *o) {
+    return is_wrapper(o) && wrapper_of(o)->met_foreign_key;
 }
 
 static tc_err note_access_failure(struct objstore *o, const char *key, tc_err err) {
@@ -64,8 +69,9 @@ static tc_err create_required_ring(struct encrypted_store *e) {
                                /* is_complete= */ !sample.exists && !e->has_seen_plain);
 }
 
-static tc_err ring_for_writing(struct encrypted_store *e, const struct held_ring **ret_held) {
-    TC_TRY(keys__get(e, KEYS_WRITE, ret_held));
+static tc_err ring_for_writing(struct encrypted_store *e, enum keys_use use,
+                               const struct held_ring **ret_held) {
+    TC_TRY(keys__get(e, use, ret_held));
     if (*ret_held != NULL || e->need == OBJSTORE_ENCRYPTION_OPTIONAL)
         return TC_OK;
     TC_TRY(create_required_ring(e));
@@ -89,6 +95,24 @@ static tc_err put_plain(struct encrypted_store *e, const char *key, struct tc_sl
                         : objstore__compare_existing(&e->store, key, bytes);
 }
 
+/* A slow put may have arrived in the successor of a lost archive, which has another ring. */
+static tc_err follow_new_ring(struct encrypted_store *e, const char *key, struct tc_slice bytes,
+                              struct tc_slice stored) {
+    const struct held_ring *held = NULL;
+    struct tc_buf again = {0};
+    TC_TRY(keys__get(e, KEYS_WRITE, &held));
+    TC_ASSERT(held != NULL);
+    if (held->record.ring_id == encrypted_object_ring_id(stored))
+        return TC_OK;
+    encrypted_object_encode(held->ring, held->record.ring_id, e->keys->random, key, bytes, &again);
+    const tc_err err = objstore_replace(e->inner, key, &stored, tc_buf_slice(&again));
+    tc_buf_deinit(&again);
+    if (err == TC_ESTALE || err == TC_EUNSUPPORTED)
+        return encrypted__fail(e, TC_EUNAVAILABLE,
+                               "the archive was replaced while %s was being stored", key);
+    return err;
+}
+
 static tc_err put_object(struct objstore *o, const char *key, struct tc_slice bytes) {
     struct encrypted_store *e = encrypted__begin(o);
     const struct held_ring *held = NULL;
@@ -97,11 +121,13 @@ static tc_err put_object(struct objstore *o, const char *key, struct tc_slice by
         return TC_ELIMIT;
     if (is_probe(key))
         return objstore_put(e->inner, key, bytes);
-    TC_TRY(ring_for_writing(e, &held));
+    TC_TRY(ring_for_writing(e, KEYS_PUT, &held));
     if (held == NULL)
         return put_plain(e, key, bytes);
     encrypted_object_encode(held->ring, held->record.ring_id, e->keys->random, key, bytes, &stored);
     tc_err err = objstore_put(e->inner, key, tc_buf_slice(&stored));
+    if (err == TC_OK)
+        err = follow_new_ring(e, key, bytes, tc_buf_slice(&stored));
     /* Equal bytes never encrypt alike, so the inner store cannot recognize them. */
     if (err == TC_EEXISTS)
         err = objstore__compare_existing(o, key, bytes);
@@ -116,7 +142,7 @@ tc_err objstore_encrypt_bytes(struct objstore *o, const char *name, struct tc_sl
                               struct tc_buf *out) {
     struct encrypted_store *e = encrypted__begin(o);
     const struct held_ring *held = NULL;
-    TC_TRY(ring_for_writing(e, &held));
+    TC_TRY(ring_for_writing(e, KEYS_WRITE, &held));
     if (held)
         encrypted_object_encode(held->ring, held->record.ring_id, e->keys->random, name, plain,
                                 out);
@@ -149,6 +175,7 @@ static tc_err decrypt_object(struct encrypted_store *e, const struct held_ring *
     TC_TRY(err);
     if (!has_key_for(held, &object))
         TC_TRY(keys__get(e, KEYS_NEWEST, &held));
+    e->met_foreign_key = held && held->record.ring_id != object.ring_id;
     if (!has_key_for(held, &object))
         return encrypted__fail(e, TC_EKEY,
                                "%s is encrypted with a key that the archive does not have: it "

@@ -46,6 +46,7 @@ struct encrypted_store {
     struct objstore_keys *keys;
     enum objstore_encryption need;
     bool has_seen_plain;           /* the archive is not new, whatever a listing says */
+    bool met_foreign_key;          /* in the last call */
     char why[ENCRYPTED_WHY_BYTES]; /* empty: the inner store explains the last failure */
     char access_failure[ENCRYPTED_WHY_BYTES];
 };
@@ -73,6 +74,8 @@ TC_MUST_USE tc_err versions__find_newest(struct objstore *o, struct stored_ring 
 /* Check without a listing that `held`, which may be NULL, is still what the archive has.
  *   Errors   TC_ESTALE  it may not be */
 TC_MUST_USE tc_err versions__confirm(struct objstore *o, const struct held_ring *held);
+/* Like versions__confirm, but with one request, which does not look for a later version. */
+TC_MUST_USE tc_err versions__confirm_stored(struct objstore *o, const struct held_ring *held);
 /* Store the copies of a version that are missing or damaged, and add them to *ret_written.
  *   Errors   TC_EEXISTS  another writer has stored or superseded this version */
 TC_MUST_USE tc_err versions__store(struct objstore *o, uint64_t version, struct tc_slice stored,
@@ -102,6 +105,7 @@ TC_MUST_USE tc_err walk__sample(struct objstore *o, struct data_sample *ret_samp
 enum keys_use {
     KEYS_READ,
     KEYS_WRITE,  /* the ring is stored again if the archive has lost it */
+    KEYS_PUT,    /* like KEYS_WRITE, but such a loss is noticed even during the lease */
     KEYS_NEWEST, /* disregard the lease, and do not make do with an older version */
 };
 

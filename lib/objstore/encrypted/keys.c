@@ -202,8 +202,9 @@ static tc_err reload_ring(struct encrypted_store *e, const struct held_ring *hel
     const bool is_behind = is_same_ring(held, &s) && s.version < held->record.version;
     const bool is_ahead = is_same_ring(held, &s) && s.version > held->record.version;
     if (err == TC_OK && held && (s.stored.len == 0 || is_behind)) {
-        err = use == KEYS_WRITE ? store_again(e, held) : TC_OK;
-        *ret_is_stored = use == KEYS_WRITE && err == TC_OK;
+        const bool writes = use == KEYS_WRITE || use == KEYS_PUT;
+        err = writes ? store_again(e, held) : TC_OK;
+        *ret_is_stored = writes && err == TC_OK;
     } else if (err == TC_OK) {
         err = s.version != 0 ? adopt_version(e, &s, is_ahead && use != KEYS_NEWEST) : TC_OK;
         *ret_is_stored = err == TC_OK || is_ahead;
@@ -220,10 +221,14 @@ tc_err keys__get(struct encrypted_store *e, enum keys_use use, const struct held
     const uint64_t lease_ns = use == KEYS_NEWEST ? 0 : k->lease_ns;
     pthread_mutex_unlock(&k->lock);
     const uint64_t grace_ns = held && use == KEYS_READ ? OBJSTORE_KEYS_READ_GRACE_MS * MS_NS : 0;
-    if (lease_ns != 0 && began_ns < lease_ns + grace_ns)
-        return TC_OK;
-
-    tc_err err = lease_ns != 0 ? versions__confirm(e->inner, held) : TC_ESTALE;
+    tc_err err = TC_ESTALE;
+    if (lease_ns != 0 && began_ns < lease_ns + grace_ns) {
+        err = held && use == KEYS_PUT ? versions__confirm_stored(e->inner, held) : TC_OK;
+        if (err != TC_ESTALE)
+            return err;
+    } else if (lease_ns != 0) {
+        err = versions__confirm(e->inner, held);
+    }
     bool is_stored = err == TC_OK;
     if (err == TC_ESTALE)
         err = reload_ring(e, held, use, &is_stored);

@@ -60,4 +60,8 @@ struct objstore_migration {
  *            TC_EUNSUPPORTED  the store needs `is_offline` */
 TC_MUST_USE tc_err objstore_encryption_migrate(struct objstore *o, struct objstore_migration *m);
 
+/* Return true if the last call on `o`, which may be any store, failed with TC_EKEY because the
+ * object has the key of another archive. Waiting for a key service does not help then. */
+bool objstore_met_foreign_key(struct objstore *o);
+
 #endif

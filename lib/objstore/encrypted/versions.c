@@ -119,6 +119,10 @@ tc_err versions__confirm(struct objstore *o, const struct held_ring *held) {
     if (held == NULL)
         return check_is_last(o, 0);
     TC_TRY(check_is_last(o, held->record.version));
+    return versions__confirm_stored(o, held);
+}
+
+tc_err versions__confirm_stored(struct objstore *o, const struct held_ring *held) {
     tc_err err = compare_copy(o, held->record.version, 0, tc_buf_slice(&held->stored));
     return is_lost(err) || err == TC_EEXISTS ? TC_ESTALE : err;
 }

@@ -215,6 +215,66 @@ static void test_an_emptied_archive_gets_a_new_ring(void **state) {
     expect_text(archiver, B, "b");
 }
 
+static void lose_archive(void) {
+    const char *const keys[] = {A, B, RING(1), RING_COPY(1)};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        OK(objstore_remove(world.raw, keys[i]));
+}
+
+static void replace_archive(void) {
+    lose_archive();
+    OK(put_text(world_archiver(OLD_KEY), A, "new"));
+}
+
+static void test_a_put_notices_a_loss_during_its_lease(void **state) {
+    (void)state;
+    void (*const losses[])(void) = {lose_archive, replace_archive};
+    for (size_t i = 0; i < sizeof losses / sizeof *losses; i++) {
+        struct objstore *writer = begin_encrypted(1);
+        losses[i]();
+        OK(put_text(writer, B, "b"));
+        expect_text(world_process(OLD_KEY), B, "b");
+    }
+}
+
+static void replace_archive_slowly(void) {
+    replace_archive();
+    world_wait(OBJSTORE_KEYS_LEASE_MS);
+}
+
+static void test_a_stalled_put_leaves_no_object_with_a_lost_key(void **state) {
+    (void)state;
+    for (unsigned calls = 0;; calls++) {
+        struct objstore *writer = begin_encrypted(calls);
+        world_interrupt(calls, replace_archive_slowly);
+        const tc_err err = put_text(writer, B, "b");
+        if (!world_was_interrupted())
+            break;
+        if (err != TC_OK)
+            OK(put_text(writer, B, "b"));
+        expect_text(world_process(OLD_KEY), B, "b");
+    }
+}
+
+static void test_a_foreign_key_differs_from_an_unavailable_one(void **state) {
+    (void)state;
+    struct objstore *reader = begin_encrypted(1);
+    struct tc_buf stray = {0};
+    OK(objstore_encrypt_bytes(reader, B, TC_SLICE_LIT("b"), &stray));
+    replace_archive();
+    OK(objstore_put(world.raw, B, tc_buf_slice(&stray)));
+    expect_text(reader, A, "new");
+    FAILS(try_get(reader, B), TC_EKEY);
+    assert_true(objstore_met_foreign_key(reader));
+
+    OK(objstore_encryption_rotate(world_process(OLD_KEY)));
+    OK(put_text(world_thread(), "groups/c", "c"));
+    world.key_service_is_down = true;
+    FAILS(try_get(reader, "groups/c"), TC_EKEY);
+    assert_false(objstore_met_foreign_key(reader));
+    tc_buf_deinit(&stray);
+}
+
 static void expect_only_the_new_key(void) {
     const struct objstore_encryption_status status = current_status();
     assert_true(status.outdated_copies == 0 && status.lost_copies == 0);
@@ -291,6 +351,9 @@ int main(void) {
         cmocka_unit_test(test_a_writer_outlives_the_key_service),
         cmocka_unit_test(test_the_ring_is_repaired),
         cmocka_unit_test(test_an_emptied_archive_gets_a_new_ring),
+        cmocka_unit_test(test_a_put_notices_a_loss_during_its_lease),
+        cmocka_unit_test(test_a_stalled_put_leaves_no_object_with_a_lost_key),
+        cmocka_unit_test(test_a_foreign_key_differs_from_an_unavailable_one),
         cmocka_unit_test(test_a_rewrap_survives_every_crash),
         cmocka_unit_test(test_two_archivers_agree_on_one_ring),
         cmocka_unit_test(test_concurrent_changes_drop_no_generation),
