@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "engine/archive/trim.h"
+#include "objstore/encrypted/manage.h"
 #include "objstore/walk.h"
 #include "restore/copy/copy_private.h"
 #include "restore/plan/pins.h"
@@ -308,7 +309,7 @@ tc_err copy__plan(struct copy_pass *p, const char *key) {
         tc_buf_printf(&c->defects, "%s is missing or damaged\n", key);
         return TC_OK;
     }
-    if (err == TC_EKEY) {
+    if (err == TC_EKEY && objstore_met_foreign_key(c->source)) {
         tc_buf_printf(&c->defects, "%s\n", objstore_error_text(c->source, err));
         return TC_OK;
     }
@@ -329,7 +330,7 @@ static tc_err copy_plan(void *user, const char *key, uint64_t size_bytes) {
     struct copy_pass *p = user;
     const size_t defects_before = p->copy->defects.len;
     (void)size_bytes;
-    if (tc_slice_has_prefix(tc_slice_str(key), TC_SLICE_LIT(RESTORE_PLAN_PREFIX PINS_UNDO_NAME)))
+    if (pins_is_undo_plan(tc_slice_str(key)))
         return TC_OK;
     TC_TRY(copy__plan(p, key));
     if (p->copy->defects.len > defects_before && copy__is_unused_plan(p, key))

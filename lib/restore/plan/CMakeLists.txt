@@ -1,1 +1,1 @@
-tc_library(restore_plan LINK scrub_lineage scrub_run engine_archive proto base)
+tc_library(restore_plan LINK scrub_lineage scrub_run engine_archive objstore_encrypted proto base)

@@ -4,6 +4,7 @@
 #include "base/map_free.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
+#include "objstore/encrypted/manage.h"
 #include "objstore/walk.h"
 #include "restore/plan/plan.h"
 #include "scrub/run/unused.h"
@@ -41,7 +42,7 @@ void pins_deinit(struct pins *p) {
 
 /* ---- reading plans */
 
-static bool is_undo_plan(struct tc_slice key) {
+bool pins_is_undo_plan(struct tc_slice key) {
     return tc_slice_has_prefix(key, TC_SLICE_LIT(UNDO_PLANS));
 }
 
@@ -50,7 +51,7 @@ static bool is_undo_plan(struct tc_slice key) {
 static tc_err read_plan(struct objstore *store, const char *key, struct pins__plan **ret) {
     Tercet__Pb__RestorePlan *plan = NULL;
     tc_err err = restore_plan_load(store, key, &plan);
-    if (err == TC_EKEY && !is_undo_plan(tc_slice_str(key)))
+    if (err == TC_EKEY && objstore_met_foreign_key(store) && !pins_is_undo_plan(tc_slice_str(key)))
         err = TC_ECORRUPT;
     if (err != TC_OK && err != TC_ECORRUPT)
         return err;
@@ -137,7 +138,7 @@ static bool is_unused(void *user, const char *key) {
 }
 
 tc_err pins_remove_plan(struct objstore *store, const char *key) {
-    if (is_undo_plan(tc_slice_str(key))) {
+    if (pins_is_undo_plan(tc_slice_str(key))) {
         char prefix[OBJSTORE_KEY_BYTES_MAX + 1];
         const char *id = key + strlen(UNDO_PLANS);
         (void)snprintf(prefix, sizeof prefix, PINS_UNDO_PREFIX "%.*s/", (int)strcspn(id, "-"), id);
@@ -151,7 +152,7 @@ static bool has_undo_plan(const struct pins *p) {
     struct tc_slice key;
     void *value;
     for (size_t at = 0; tc_map_next(&p->plans, &at, &key, &value);)
-        if (is_undo_plan(key))
+        if (pins_is_undo_plan(key))
             return true;
     return false;
 }

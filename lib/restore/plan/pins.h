@@ -29,6 +29,8 @@ struct pins {
     struct tc_map groups; /* group id -> struct tc_buf of struct archive_extent */
 };
 
+bool pins_is_undo_plan(struct tc_slice key);
+
 void pins_deinit(struct pins *p);
 /* List the plans and read the new ones. A damaged plan pins nothing: see pins_has_plan.
  *   Errors   those of objstore: the pins are then incomplete, and nothing may be deleted */

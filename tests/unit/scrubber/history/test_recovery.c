@@ -153,6 +153,12 @@ static void a_copy_needs_the_whole_log_of_every_ancestor(void **state) {
 }
 
 static const struct objstore_ops *plain_ops;
+static bool is_key_foreign;
+
+bool __wrap_objstore_met_foreign_key(struct objstore *o) {
+    (void)o;
+    return is_key_foreign;
+}
 
 static tc_err get_without_plan_key(struct objstore *o, const char *key, struct tc_buf *out) {
     return strncmp(key, "backups/", 8) == 0 ? TC_EKEY : plain_ops->get(o, key, out);
@@ -169,11 +175,14 @@ static void only_a_backup_plan_with_an_unknown_key_counts_as_damaged(void **stat
     plain_ops = store->ops;
     keyless.get = get_without_plan_key;
     store->ops = &keyless;
+    assert_int_equal(pins_refresh(&pins, store), TC_EKEY); /* the key may come back */
+    is_key_foreign = true;
     expect_copy(r, objstore_error_text(store, TC_EKEY));
     OK(pins_refresh(&pins, store));
     assert_false(pins_has_plan(&pins, "backups/b-00000000"));
     OK(objstore_put(store, "backups/undo-5-00000000", TC_SLICE_LIT("encrypted")));
     assert_int_equal(pins_refresh(&pins, store), TC_EKEY);
+    is_key_foreign = false;
     store->ops = plain_ops;
     pins_deinit(&pins);
 }
