@@ -88,10 +88,20 @@ static bool is_discovery_behind(const struct catalog *c, const struct shell_view
     return false;
 }
 
-/* Nothing would bring back the entry of a node that is down. */
+static bool lists_name_or_store(const struct draft *d, const Tercet__Pb__DirectoryNode *n) {
+    const struct tc_slice store = proto_slice(n->store_uuid);
+    for (size_t i = 0; i < d->directory.n_nodes; i++)
+        if (strcmp(d->nodes[i].node, n->node) == 0 ||
+            (store.len > 0 && tc_slice_eq(proto_slice(d->nodes[i].store_uuid), store)))
+            return true;
+    return false;
+}
+
+/* Nothing would bring back the entry of a node that is down. It stays even if another node has its
+ * recorded address, because discovery may find a newer one. */
 static void draft_undiscovered(struct draft *d, const Tercet__Pb__Directory *old) {
     for (size_t i = 0; i < old->n_nodes; i++) {
-        if (lists_node(d, old->nodes[i]->node, old->nodes[i]->addr))
+        if (lists_name_or_store(d, old->nodes[i]))
             continue;
         Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
         *n = *old->nodes[i];
@@ -241,14 +251,26 @@ static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_
     return TC_OK;
 }
 
+/* A node that does not respond may run any release that reads the level in force. */
+static bool all_can_present_id(const struct catalog *c, const struct shell_view *v,
+                               const Tercet__Pb__Directory *next) {
+    size_t responding = 0;
+    for (size_t i = 0; i < c->addr_count; i++)
+        responding += v->reports[i] != NULL;
+    if (responding < next->n_nodes && next->format_level < FORMAT_LEVEL_ARCHIVE_IDENTITY)
+        return false;
+    return supported_level(c, v) >= FORMAT_LEVEL_ARCHIVE_IDENTITY;
+}
+
 /* An older autoadmin drops the cluster id when it rewrites the record, but the nodes keep theirs.
  * After a rollback has lost both, only the system group's leader can introduce a new id to the
  * archive. None is therefore chosen while an older node could be that leader. */
-static tc_err cluster_id(const struct catalog *c, const struct shell_view *v, uint64_t *ret_id) {
+static tc_err cluster_id(const struct catalog *c, const struct shell_view *v,
+                         const Tercet__Pb__Directory *next, uint64_t *ret_id) {
     *ret_id = v->directory ? v->directory->cluster_id : 0;
     for (size_t i = 0; i < c->addr_count && *ret_id == 0; i++)
         *ret_id = v->reports[i] ? v->reports[i]->cluster_id : 0;
-    if (*ret_id != 0 || supported_level(c, v) < FORMAT_LEVEL_ARCHIVE_IDENTITY)
+    if (*ret_id != 0 || !all_can_present_id(c, v, next))
         return TC_OK;
     return getrandom(ret_id, sizeof *ret_id, 0) == (ssize_t)sizeof *ret_id ? TC_OK
                                                                            : TC_EUNAVAILABLE;
@@ -263,7 +285,7 @@ tc_err shell_directory_publish(struct shell_directory *d, struct catalog *c, str
     draft_fill(&draft, c, v, limits);
     draft.directory.format_level = level;
     draft.directory.encryption = v->encryption;
-    TC_TRY(cluster_id(c, v, &draft.directory.cluster_id));
+    TC_TRY(cluster_id(c, v, &draft.directory, &draft.directory.cluster_id));
     if (draft.directory.n_nodes == 0)
         return TC_OK;
     TC_TRY(record_directory(d, c, v, &draft, now_ns));

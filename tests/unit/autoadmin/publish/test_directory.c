@@ -1,8 +1,9 @@
-/* Tests which cluster id the node directory gets during upgrades and rollbacks. */
+/* Tests which cluster id and which stopped nodes the node directory gets. */
 #include "autoadmin/observe/shell_encryption.h"
 #include "autoadmin/observe/shell_groups.h"
 #include "autoadmin/publish/shell_directory.h"
 #include "cluster/catalog/fan.h"
+#include "cluster/catalog/stores.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,8 +33,8 @@ void *shell_view_alloc(struct shell_view *v, size_t count, size_t size) {
 
 const Tercet__Pb__DirectoryNode *shell_view_recorded(const struct shell_view *v,
                                                      const struct catalog *system, size_t i) {
-    (void)v, (void)system, (void)i;
-    return NULL;
+    (void)system;
+    return v->directory->nodes[i];
 }
 
 struct shell_span shell_groups_replicas(const struct shell_view *v, uint64_t group_id) {
@@ -85,10 +86,61 @@ static void an_id_that_a_node_has_kept_is_used_again(void **state) {
     assert_int_equal(published_id(77, 2), 77);
 }
 
+struct outcome {
+    uint64_t cluster_id;
+    size_t node_count;
+};
+
+/* The record has no id, and lists a and b. Only a responds, at `addr`. */
+static struct outcome publish_without_b(const char *addr, uint32_t level, bool is_discovered) {
+    const char *const addrs[] = {addr, "b:1"};
+    Tercet__Pb__DirectoryNode a = TERCET__PB__DIRECTORY_NODE__INIT, b = a, *listed[] = {&a, &b};
+    Tercet__Pb__Directory old = TERCET__PB__DIRECTORY__INIT;
+    Tercet__Pb__NodeInfoReply report = TERCET__PB__NODE_INFO_REPLY__INIT;
+    Tercet__Pb__NodeInfoReply *reports[] = {&report, NULL};
+    const struct plan_node nodes[] = {{.alive = true}, {.alive = false}};
+    struct shell_view v = {
+        .snapshot.nodes = nodes, .reports = reports, .format_level = level, .directory = &old};
+    struct catalog_stores stores = {.has_directory = is_discovered};
+    struct catalog c = {.addrs = addrs, .addr_count = is_discovered ? 2 : 1, .stores = &stores};
+    struct shell_directory d = {0};
+    a.node = report.node = (char[]){"a"};
+    a.addr = (char[]){"a:1"};
+    b.node = (char[]){"b"};
+    b.addr = (char[]){"b:1"};
+    old.nodes = listed;
+    old.n_nodes = 2;
+    report.format_level = 4;
+    report.directory_version = 1;
+    written = NULL;
+    assert_int_equal(shell_directory_publish(&d, &c, &v, &(struct shell_limits){0}, 1), TC_OK);
+    assert_non_null(written);
+    const struct outcome outcome =
+        written ? (struct outcome){written->cluster_id, written->n_nodes} : (struct outcome){0};
+    tercet__pb__directory__free_unpacked(written, NULL);
+    tc_arena_deinit(&v.arena);
+    return outcome;
+}
+
+static void no_id_is_chosen_while_a_stopped_node_may_be_older(void **state) {
+    (void)state;
+    for (int is_discovered = 0; is_discovered <= 1; is_discovered++) {
+        assert_int_equal(publish_without_b("a:1", 2, is_discovered).cluster_id, 0);
+        assert_int_not_equal(publish_without_b("a:1", 3, is_discovered).cluster_id, 0);
+    }
+}
+
+static void an_undiscovered_node_stays_if_its_address_was_taken(void **state) {
+    (void)state;
+    assert_int_equal(publish_without_b("b:1", 4, /* is_discovered= */ false).node_count, 2);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_id_is_chosen_only_when_every_node_can_present_it),
         cmocka_unit_test(an_id_that_a_node_has_kept_is_used_again),
+        cmocka_unit_test(no_id_is_chosen_while_a_stopped_node_may_be_older),
+        cmocka_unit_test(an_undiscovered_node_stays_if_its_address_was_taken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
