@@ -72,6 +72,7 @@ step_lint() {
     'tools/mutants/mutants.py --check'
     'python3 tools/compat/compat.py --check'
     'python3 tools/test/test_release.py --quiet'
+    'python3 tools/test/test_dev.py --quiet'
   )
   printf '%s\n' "${lints[@]}" | xargs -d '\n' -n 1 -P "$jobs" sh -c
 }
