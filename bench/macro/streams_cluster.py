@@ -1,4 +1,4 @@
-"""The cluster and the clients of streams.py and regions.py. Records are counted without parsing them, because boto3 would be the bottleneck."""
+"""The cluster and the clients that several benchmarks share. Records are counted without parsing them, because boto3 would be the bottleneck."""
 import collections
 import contextlib
 import http.client
@@ -21,6 +21,8 @@ from botocore.credentials import Credentials
 
 CREDENTIALS = Credentials("tercet", "tercet-local-secret")
 
+Signed = tuple[bytes, dict[str, str]]  # the body and the headers of a request
+
 
 def wait_for(what: str, holds: Callable[[], bool]) -> None:
     deadline = time.monotonic() + 120
@@ -35,14 +37,21 @@ class Client:
         self.signer = SigV4Auth(CREDENTIALS, "dynamodb", region)
         self.service, self.connection = service, http.client.HTTPConnection("127.0.0.1", port, timeout=60)
 
-    def send(self, operation: str, **parameters: object) -> bytes:
+    def sign(self, operation: str, **parameters: object) -> Signed:
         headers = {"X-Amz-Target": f"{self.service}_20120810.{operation}", "Content-Type": "application/x-amz-json-1.0"}
         request = AWSRequest("POST", f"http://127.0.0.1:{self.connection.port}/", headers, json.dumps(parameters).encode())
         self.signer.add_auth(request)
-        self.connection.request("POST", "/", request.data, dict(request.headers))
+        return request.data, dict(request.headers)
+
+    def exchange(self, request: Signed) -> tuple[bool, bytes]:
+        """Returns whether the request succeeded, and the body of the response."""
+        self.connection.request("POST", "/", *request)
         response = self.connection.getresponse()
-        body = response.read()
-        if response.status != http.HTTPStatus.OK:
+        return response.status == http.HTTPStatus.OK, response.read()
+
+    def send(self, operation: str, **parameters: object) -> bytes:
+        succeeded, body = self.exchange(self.sign(operation, **parameters))
+        if not succeeded:
             sys.exit(f"{operation} failed: {body.decode()}")
         return body
 
