@@ -7,7 +7,7 @@
  *                        |batch-put|batch-delete|select|select-literal
  *                   [--connections 64] [--seconds 5] [--keys 100000] [--bytes 900] [--sequential]
  *                   [--ranged] [--rate N] [--timeline FILE] [--stored] [--first N] [--tokens]
- *                   [--credentials ID:SECRET[:SESSION-TOKEN]]
+ *                   [--credentials ID:SECRET[:SESSION-TOKEN]] [--replay FILE]
  *
  *   --tokens    Give each write transaction a new ClientRequestToken, as the SDKs do.
  *   --ranged    The table has a sort key "sk" (N) and ten items per "pk"; query reads all ten.
@@ -18,6 +18,9 @@
  *   --stored    With --sequential, write the keys in storage order, so that a large table fills as
  *               fast as a small one.
  *   --first     The number of the first key.
+ *   --replay    Instead of --op, send the signed HTTP requests in this file in a cycle, starting
+ *               with number --first. Each ends with a zero byte. An incomplete batch counts as an
+ *               error, and the run ends only when every request has its response.
  *
  * For the batch operations, a key stands for 25 items, and a batch that leaves items unprocessed is
  * sent again.
@@ -41,7 +44,9 @@
 enum {
     CONNECTIONS_MAX = 1024,
     HOSTS_MAX = 8,
-    RESPONSE_BYTES_MAX = 512 * 1024,
+    RESPONSE_BYTES_MAX = 32 * 1024 * 1024,
+    RECEIVE_BYTES = 256 * 1024,
+    REPLAYED_MAX = 65536,
     SAMPLES_MAX = 8 * 1024 * 1024,
 };
 
@@ -87,6 +92,8 @@ static struct connection connections[CONNECTIONS_MAX];
 static uint32_t *samples_us;
 static size_t sample_count, error_count;
 static uint64_t next_key;
+static char *replayed[REPLAYED_MAX];
+static size_t replayed_count;
 
 static uint64_t now_ns(void) {
     struct timespec t;
@@ -133,7 +140,24 @@ static uint64_t next_token(void) {
     return token;
 }
 
+static void send_request(struct connection *c, struct tc_slice request) {
+    c->sent_ns = now_ns();
+    c->sent_wall_ms = wall_ms();
+    for (size_t at = 0; at < request.len;) {
+        ssize_t n = send(c->fd, request.data + at, request.len - at, MSG_NOSIGNAL);
+        if (n <= 0) {
+            perror("bench_load: send");
+            exit(1);
+        }
+        at += (size_t)n;
+    }
+}
+
 static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng *p) {
+    if (replayed_count > 0) {
+        send_request(c, tc_slice_str(replayed[(opt.first + next_key++) % replayed_count]));
+        return;
+    }
     static struct tc_buf out;
     tc_buf_clear(&out);
     struct request_shape shape = {opt.hosts[c->host],
@@ -151,16 +175,7 @@ static void send_next(struct connection *c, struct sigv4 *signer, struct tc_prng
         c->key = opt.first + (stored ? stored[key] : key);
     }
     request_append(&out, signer, &shape, pick_op(p), c->key, (uint64_t)time(NULL));
-    c->sent_ns = now_ns();
-    c->sent_wall_ms = wall_ms();
-    for (size_t at = 0; at < out.len;) {
-        ssize_t n = send(c->fd, out.data + at, out.len - at, MSG_NOSIGNAL);
-        if (n <= 0) {
-            perror("bench_load: send");
-            exit(1);
-        }
-        at += (size_t)n;
-    }
+    send_request(c, tc_buf_slice(&out));
 }
 
 /* Return the length of the complete response, or 0 if its headers have not all arrived. */
@@ -176,9 +191,18 @@ static size_t response_len(const struct tc_buf *in) {
     return (size_t)(end - text) + 4 + body;
 }
 
+static bool has_unprocessed(const struct tc_buf *in) {
+    const uint8_t *end = in->data + in->len;
+    const uint8_t *name = memmem(in->data, in->len, "\"Unprocessed", 12);
+    const uint8_t *value = name ? memchr(name, '{', (size_t)(end - name)) : NULL;
+    return value && value + 1 < end && value[1] != '}';
+}
+
 static void finish(struct connection *c) {
     uint64_t us = (now_ns() - c->sent_ns) / 1000;
     bool ok = memcmp(c->in.data, "HTTP/1.1 200", 12) == 0;
+    if (replayed_count > 0 && has_unprocessed(&c->in))
+        ok = false;
     c->again = strncmp(opt.op, "batch-", 6) == 0 &&
                (memmem(c->in.data, c->in.len, "Request\":", 9) ||
                 memmem(c->in.data, c->in.len, "ThroughputExceeded", 18));
@@ -199,8 +223,8 @@ static void finish(struct connection *c) {
 }
 
 static bool receive(struct connection *c) {
-    uint8_t *at = tc_buf_reserve(&c->in, 16384);
-    ssize_t n = recv(c->fd, at, 16384, 0);
+    uint8_t *at = tc_buf_reserve(&c->in, RECEIVE_BYTES);
+    ssize_t n = recv(c->fd, at, RECEIVE_BYTES, 0);
     if (n <= 0) {
         fprintf(stderr, "bench_load: the server closed a connection\n");
         exit(1);
@@ -238,6 +262,19 @@ static void parse_hosts(const char *list) {
         snprintf(opt.hosts[opt.host_count++], 64, "%.*s", (int)len, list);
         list += len + (list[len] == ',');
     }
+}
+
+static void read_replayed(const char *path) {
+    FILE *file = fopen(path, "r");
+    if (file == NULL) {
+        perror(path);
+        exit(2);
+    }
+    for (size_t size = 0; getdelim(&replayed[replayed_count], &size, '\0', file) > 0; size = 0) {
+        replayed_count++;
+        TC_ASSERT(replayed_count < REPLAYED_MAX);
+    }
+    fclose(file);
 }
 
 static bool parse_flag(const char *name) {
@@ -284,6 +321,8 @@ static void parse(int argc, char **argv) {
             opt.rate = strtoull(value, NULL, 10);
         else if (strcmp(name, "--timeline") == 0)
             opt.timeline = fopen(value, "w");
+        else if (strcmp(name, "--replay") == 0)
+            read_replayed(value);
     }
     if (opt.host_count == 0 || opt.connections == 0 || opt.connections > CONNECTIONS_MAX) {
         fprintf(
@@ -292,7 +331,7 @@ static void parse(int argc, char **argv) {
             "query|mixed|transact-put|transact-get|batch-put|batch-delete|select|"
             "select-literal [--actions N] [--connections N] [--seconds N] [--keys N] [--bytes N]"
             " [--sequential] [--stored] [--first N] [--ranged] [--tokens] [--rate N] "
-            "[--timeline FILE] [--credentials ID:SECRET[:SESSION-TOKEN]]\n");
+            "[--timeline FILE] [--credentials ID:SECRET[:SESSION-TOKEN]] [--replay FILE]\n");
         exit(2);
     }
 }
@@ -330,21 +369,28 @@ static void send_due(struct sigv4 *signer, struct tc_prng *p, uint64_t *next_ns)
         *next_ns = now_ns() + slot_ns;
 }
 
+static bool is_running(uint64_t end_ns) {
+    size_t responses = sample_count + error_count;
+    if (replayed_count > 0 && responses < next_key)
+        return true;
+    return now_ns() < end_ns && (!opt.sequential || responses < opt.keys);
+}
+
 static void serve(int poll, struct sigv4 *signer, struct tc_prng *p) {
     uint64_t started = now_ns(), end = started + (uint64_t)opt.seconds * 1000000000u;
     uint64_t next_ns = started;
-    while (now_ns() < end && (!opt.sequential || sample_count + error_count < opt.keys)) {
+    while (is_running(end)) {
         struct epoll_event events[256];
         int n = epoll_wait(poll, events, 256, opt.rate ? 1 : 100);
         for (int i = 0; i < n; i++) {
             struct connection *c = events[i].data.ptr;
             if (!receive(c))
                 continue;
-            c->idle = opt.rate > 0;
+            c->idle = opt.rate > 0 || now_ns() >= end;
             if (!c->idle)
                 send_next(c, signer, p);
         }
-        if (opt.rate)
+        if (opt.rate && now_ns() < end)
             send_due(signer, p, &next_ns);
     }
     print_result((double)(now_ns() - started) / 1e9);
