@@ -30,6 +30,7 @@
 #   scale              the control plane, simulated with 1,000 stores and a million groups; draws a plot
 #   neighbors          the latency of a quiet table beside a busy one, and the busy table's throughput
 #   shop [OLD]         an application's requests, with two indexes and a stream, compared with PostgreSQL
+#   soak               latency, memory, open files and disk use during an hour of mixed load, with a plot
 #   peers              PutItem, GetItem and Query compared with other implementations of the API
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -49,7 +50,7 @@ case $what in
   transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
   restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
   restore-rate | cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql | policies | checksums | \
-    neighbors | shop)
+    neighbors | shop | soak)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   console) PYTHONPATH=tests/console exec "$(tests/console/install.sh python)/bin/python" bench/macro/console.py build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;

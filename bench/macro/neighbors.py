@@ -3,6 +3,7 @@
 
 One client reads one small item about 100 times per second. Meanwhile, 16 connections send heavy requests to another table, or a job works on it.
 The busy table takes turns alone and beside the reader. Its throughput is in successful requests per second, or for a job in items per second.
+A job is timed until its table is ACTIVE, which for a backfill includes a fixed wait of 1.5 s.
 
 The exit status is 1 if a read fails, if the reader's p99 exceeds four times its p99 alone plus 5 ms, or if the busy table keeps less than 80 % of
 the throughput that it has alone.
