@@ -2,8 +2,9 @@
 """Run a constant, modest load for an hour, and check that latency, memory, open files and disk use stay flat.
 
 Two encrypted regions share a global table of 5,000 orders with two indexes and a stream, which is consumed. Clients send reads, writes, batches, scans,
-transactions and PartiQL, and put items that expire. In each cycle, the table is split, merged, scrubbed, backed up, exported, and restored from the
-backup and to a point in time. Another table is created, indexed and deleted. Caches are small and retention is short, so that both fill early.
+transactions and PartiQL, and put items that expire. In each cycle, the table is scrubbed, backed up, exported, and restored from the
+backup and to a point in time. Another table is created, indexed and deleted. A table under load is split and merged: the orders in the
+first two cycles, and then the expiring items. Caches are small and retention is short, so that both fill early.
 
 The time after the warm-up is divided into thirds. A series is flat if its median in the last third exceeds that in the first by at most:
 

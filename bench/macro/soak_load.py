@@ -1,4 +1,4 @@
-"""The load of soak.py: requests at constant rates, a stream consumer, and a cycle of administrative tasks. Timed requests are not retried."""
+"""The load of soak.py: requests at constant rates, a stream consumer, and a cycle of administrative tasks."""
 import collections
 import itertools
 import pathlib
@@ -17,7 +17,7 @@ from regions import Region, add_replica
 from streams_cluster import Client, wait_for
 
 ITEMS, TRANSACTED_ITEMS, CHURNED_ITEMS = 5000, 500, 500  # only transactions write the first items, so that nothing conflicts with them
-SESSION_S = 30
+SESSION_S, RETRY_PAUSES_S = 30, (0.05, 0.1, 0.2)
 
 
 def pick() -> int:
@@ -83,11 +83,13 @@ class Administrator:
 
     def __init__(self, region: Region) -> None:
         self.region = region
+        # The archive keeps the ancestors of short-lived partitions for a day, so only the first cycles split the large table.
+        self.split_tables, self.split_table = iter(["shop", "shop"]), ""
         self.tasks = (self.split, self.restore_backup, self.churn, self.merge, self.export, self.restore_point_in_time)
 
     def groups(self) -> list[int]:
-        """Return the shop's partitions, without the parents of a split or merge, which remain for a while."""
-        replicas = [replica for _, replica in self.region.replicas("shop")]
+        """Return the partitions of `split_table`, without the parents of a split or merge, which remain for a while."""
+        replicas = [replica for _, replica in self.region.replicas(self.split_table)]
         return sorted({r["gid"] for r in replicas if r["serving"]} - {r.get(side) for r in replicas for side in ("parent", "right_parent")})
 
     def tercet(self, *args: object) -> None:
@@ -96,6 +98,7 @@ class Administrator:
             sys.exit(done.stderr or done.stdout)
 
     def split(self) -> None:
+        self.split_table = next(self.split_tables, "sessions")
         self.tercet("split", self.groups()[0])
 
     def merge(self) -> None:
@@ -175,20 +178,28 @@ class Load:
             self.outcomes.put((name, 1000 * (time.monotonic() - began), failure))
             due = max(due + period_s, time.monotonic() - period_s)
 
-    def start(self, cycle_s: float) -> None:
-        def send(client: Client, operation: str, parameters: Callable[[], Json]) -> None:
-            try:
-                if orders.is_partial(client.send(operation, **parameters())):
-                    sys.exit("the batch is incomplete")
-            except Exception:
-                client.connection.close()
-                raise
+    def send(self, client: Client, operation: str, parameters: Callable[[], Json]) -> None:
+        """Only TransactionInProgressException is retried, because the protocol asks for that when a split delays a transaction."""
+        request = client.sign(operation, **parameters())
+        try:
+            succeeded, body = client.exchange(request)
+            for pause_s in RETRY_PAUSES_S:
+                if not succeeded and b"TransactionInProgressException" in body:
+                    self.outcomes.put(("transaction retries", 0, None))
+                    time.sleep(pause_s)
+                    succeeded, body = client.exchange(request)
+        except Exception:
+            client.connection.close()
+            raise
+        if not succeeded or orders.is_partial(body):
+            sys.exit(body.decode())
 
+    def start(self, cycle_s: float) -> None:
         def spawn(period_s: float, actions: dict[str, Callable[[], None]]) -> None:
             threading.Thread(target=self.repeat, args=(period_s, actions), daemon=True).start()
 
         for name, (region, rate, operation, parameters) in REQUESTS.items():
-            spawn(1 / rate, {name: partial(send, self.regions[region].client(), operation, parameters)})
+            spawn(1 / rate, {name: partial(self.send, self.regions[region].client(), operation, parameters)})
         spawn(1, {"stream": self.consumer.poll})
         spawn(cycle_s / len(self.administrator.tasks), {task.__name__: task for task in self.administrator.tasks})
 
