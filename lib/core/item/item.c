@@ -3,7 +3,8 @@
 
 #include "core/item/item_private.h"
 
-struct item_value item__value(struct item_cursor *c) {
+/* Decode the value at the cursor, type byte first, and move past it. */
+static inline __attribute__((always_inline)) struct item_value read_value(struct item_cursor *c) {
     const uint8_t *const start = c->at;
     TC_ASSERT(c->at < c->end);
     struct item_value v = {.type = (enum item_type) * c->at++};
@@ -32,14 +33,15 @@ struct item_value item__value(struct item_cursor *c) {
 }
 
 struct item_value item_value_at(struct tc_slice encoded) {
-    struct item_cursor c = item__cursor(encoded);
-    return item__value(&c);
+    struct item_cursor c = item_cursor(encoded);
+    return read_value(&c);
 }
 
 static struct item_iter make_iter(struct tc_slice counted, enum item_type of) {
-    struct item_cursor c = item__cursor(counted);
+    struct item_cursor c = item_cursor(counted);
     const uint64_t count = item__varint(&c);
-    return (struct item_iter){.rest = tc_slice(c.at, item__left(&c)), .left = count, .of = of};
+    return (struct item_iter){
+        .rest = tc_slice(c.at, item_cursor_left(&c)), .left = count, .of = of};
 }
 
 struct item_iter item_iter(struct tc_slice item) {
@@ -57,7 +59,7 @@ struct item_iter item_value_iter(struct item_value v) {
 
 uint64_t item_value_count(struct item_value v) {
     TC_ASSERT(is_container(v.type));
-    struct item_cursor c = item__cursor(v.body);
+    struct item_cursor c = item_cursor(v.body);
     return item__varint(&c);
 }
 
@@ -79,18 +81,18 @@ bool item_next(struct item_iter *it, struct tc_slice *ret_name, struct item_valu
         TC_ASSERT(it->rest.len == 0);
         return false;
     }
-    struct item_cursor c = item__cursor(it->rest);
+    struct item_cursor c = item_cursor(it->rest);
     struct tc_slice name = TC_SLICE_EMPTY;
     if (it->of == ITEM_M)
         name = item__lenbytes(&c);
     if (it->of == ITEM_M || it->of == ITEM_L)
-        *ret_value = item__value(&c);
+        *ret_value = read_value(&c);
     else
         *ret_value = read_set_element(&c, it->of);
     if (ret_name)
         *ret_name = name;
     it->left--;
-    it->rest = tc_slice(c.at, item__left(&c));
+    it->rest = tc_slice(c.at, item_cursor_left(&c));
     return true;
 }
 

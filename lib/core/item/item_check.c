@@ -6,36 +6,24 @@
 
 static tc_err check_value(struct item_cursor *c, unsigned level);
 
-static tc_err take_varint(struct item_cursor *c, uint64_t *ret_value) {
-    uint64_t v = 0;
-    for (unsigned shift = 0; shift < 63; shift += 7) {
-        if (c->at == c->end)
-            return TC_ECORRUPT;
-        const uint8_t byte = *c->at++;
-        if (byte == 0 && shift > 0)
-            return TC_ECORRUPT;
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            *ret_value = v;
-            return TC_OK;
-        }
+/* Most names and strings are ASCII. The last word overlaps the one before it. */
+static inline bool is_ascii(struct tc_slice text) {
+    if (text.len < 8) {
+        uint8_t bits = 0;
+        for (size_t i = 0; i < text.len; i++)
+            bits |= text.data[i];
+        return bits < 0x80;
     }
-    return TC_ECORRUPT;
-}
-
-static tc_err take_lenbytes(struct item_cursor *c, struct tc_slice *ret_bytes) {
-    uint64_t len;
-    TC_TRY(take_varint(c, &len));
-    if (len > item__left(c))
-        return TC_ECORRUPT;
-    *ret_bytes = item__bytes(c, len);
-    return TC_OK;
+    for (size_t i = 0; i < text.len - 8; i += 8)
+        if (!tc_utf8_ascii8(text.data + i))
+            return false;
+    return tc_utf8_ascii8(text.data + text.len - 8);
 }
 
 static tc_err take_string(struct item_cursor *c, struct tc_slice *ret_text) {
     struct tc_slice text;
-    TC_TRY(take_lenbytes(c, &text));
-    if (!tc_utf8_valid(text))
+    TC_TRY(item_take_lenbytes(c, &text));
+    if (!is_ascii(text) && !tc_utf8_valid(text))
         return TC_ECORRUPT;
     *ret_text = text;
     return TC_OK;
@@ -43,7 +31,7 @@ static tc_err take_string(struct item_cursor *c, struct tc_slice *ret_text) {
 
 static tc_err take_number(struct item_cursor *c, struct tc_slice *ret_number) {
     struct tc_slice bytes;
-    TC_TRY(take_lenbytes(c, &bytes));
+    TC_TRY(item_take_lenbytes(c, &bytes));
     TC_TRY(number_check(bytes));
     *ret_number = bytes;
     return TC_OK;
@@ -55,18 +43,18 @@ static tc_err take_content(struct item_cursor *c, enum item_type scalar, struct 
     if (scalar == ITEM_N)
         return take_number(c, ret);
     TC_ASSERT(scalar == ITEM_B);
-    return take_lenbytes(c, ret);
+    return item_take_lenbytes(c, ret);
 }
 
 /* Check a count and that many attributes, which must end exactly at the cursor's end. */
 static tc_err check_attributes(struct item_cursor *c, unsigned level) {
     uint64_t count;
-    TC_TRY(take_varint(c, &count));
+    TC_TRY(item_take_varint(c, &count));
     struct tc_slice before = TC_SLICE_EMPTY;
     for (uint64_t i = 0; i < count; i++) {
         struct tc_slice name;
         TC_TRY(take_string(c, &name));
-        if (name.len > ITEM_NAME_BYTES_MAX || (i > 0 && tc_slice_cmp(before, name) >= 0))
+        if (name.len > ITEM_NAME_BYTES_MAX || (i > 0 && !item_is_ascending(before, name)))
             return TC_ECORRUPT;
         TC_TRY(check_value(c, level));
         before = name;
@@ -76,7 +64,7 @@ static tc_err check_attributes(struct item_cursor *c, unsigned level) {
 
 static tc_err check_list(struct item_cursor *c, unsigned level) {
     uint64_t count;
-    TC_TRY(take_varint(c, &count));
+    TC_TRY(item_take_varint(c, &count));
     for (uint64_t i = 0; i < count; i++)
         TC_TRY(check_value(c, level));
     return c->at == c->end ? TC_OK : TC_ECORRUPT;
@@ -84,14 +72,14 @@ static tc_err check_list(struct item_cursor *c, unsigned level) {
 
 static tc_err check_set(struct item_cursor *c, enum item_type scalar) {
     uint64_t count;
-    TC_TRY(take_varint(c, &count));
+    TC_TRY(item_take_varint(c, &count));
     if (count == 0)
         return TC_ECORRUPT;
     struct tc_slice before = TC_SLICE_EMPTY;
     for (uint64_t i = 0; i < count; i++) {
         struct tc_slice element;
         TC_TRY(take_content(c, scalar, &element));
-        if (i > 0 && tc_slice_cmp(before, element) >= 0)
+        if (i > 0 && !item_is_ascending(before, element))
             return TC_ECORRUPT;
         before = element;
     }
@@ -100,8 +88,8 @@ static tc_err check_set(struct item_cursor *c, enum item_type scalar) {
 
 static tc_err check_container(struct item_cursor *c, enum item_type type, unsigned level) {
     struct tc_slice body;
-    TC_TRY(take_lenbytes(c, &body));
-    struct item_cursor inner = item__cursor(body);
+    TC_TRY(item_take_lenbytes(c, &body));
+    struct item_cursor inner = item_cursor(body);
     if (type == ITEM_M)
         return check_attributes(&inner, level + 1);
     if (type == ITEM_L)
@@ -143,7 +131,7 @@ tc_err item_check(struct tc_slice item) {
         return TC_ELIMIT;
     if (item.len == 0)
         return TC_ECORRUPT;
-    struct item_cursor c = item__cursor(item);
+    struct item_cursor c = item_cursor(item);
     return check_attributes(&c, /* level= */ 1);
 }
 
@@ -152,7 +140,7 @@ tc_err item_value_check(struct tc_slice encoded_value) {
         return TC_ELIMIT;
     if (encoded_value.len == 0)
         return TC_ECORRUPT;
-    struct item_cursor c = item__cursor(encoded_value);
+    struct item_cursor c = item_cursor(encoded_value);
     TC_TRY(check_value(&c, /* level= */ 1));
     return c.at == c.end ? TC_OK : TC_ECORRUPT;
 }

@@ -5,50 +5,62 @@
 enum {
     CONTAINER_BYTES = 3,         /* overhead of a list or map, even an empty one */
     CONTAINER_ELEMENT_BYTES = 1, /* overhead of each list or map element */
+    CACHE_LINE_BYTES = 64,
+    PREFETCH_BYTES_MAX = 2048,
 };
 
-static uint64_t scalar_size(enum item_type type, struct tc_slice body) {
-    return type == ITEM_N ? number_size_bytes(body) : body.len;
+static uint64_t container_size(enum item_type type, struct tc_slice body);
+
+static inline uint64_t value_size(enum item_type type, struct tc_slice body) {
+    if (type == ITEM_S || type == ITEM_B)
+        return body.len;
+    if (type == ITEM_N)
+        return number_size_bytes(body);
+    return type == ITEM_NULL || type == ITEM_BOOL ? 1 : container_size(type, body);
+}
+
+/* Return the size of the names and values from the cursor to its end. Every row that is read is
+ * measured, so this does not build a view of each value, as item_next would. */
+static inline __attribute__((always_inline)) uint64_t elements_size(struct item_cursor c,
+                                                                    bool are_named) {
+    uint64_t size = 0;
+    while (c.at < c.end) {
+        if (are_named)
+            size += item__lenbytes(&c).len;
+        const enum item_type type = (enum item_type)item__bytes(&c, 1).data[0];
+        if (type == ITEM_NULL || type == ITEM_BOOL)
+            size += value_size(type, item__bytes(&c, type == ITEM_BOOL));
+        else
+            size += value_size(type, item__lenbytes(&c));
+    }
+    return size;
 }
 
 /* Recursion is bounded by ITEM_DEPTH_MAX, which item_check guarantees. */
-static uint64_t container_size(struct item_value v) {
-    const bool is_set = v.type >= ITEM_SS;
-    struct item_iter it = item_value_iter(v);
-    uint64_t size = is_set ? 0 : CONTAINER_BYTES + it.left * CONTAINER_ELEMENT_BYTES;
-    struct tc_slice name;
-    struct item_value element;
-    while (item_next(&it, &name, &element))
-        size += name.len + item_value_size_bytes(element);
+static uint64_t container_size(enum item_type type, struct tc_slice body) {
+    struct item_cursor c = item_cursor(body);
+    const uint64_t overhead = CONTAINER_BYTES + item__varint(&c) * CONTAINER_ELEMENT_BYTES;
+    if (type == ITEM_M)
+        return overhead + elements_size(c, /* are_named= */ true);
+    if (type == ITEM_L)
+        return overhead + elements_size(c, /* are_named= */ false);
+    TC_ASSERT(type >= ITEM_SS && type <= ITEM_BS);
+    uint64_t size = 0;
+    while (c.at < c.end)
+        size += value_size(type == ITEM_NS ? ITEM_N : ITEM_B, item__lenbytes(&c));
     return size;
 }
 
 uint64_t item_value_size_bytes(struct item_value v) {
-    switch (v.type) {
-    case ITEM_NULL:
-    case ITEM_BOOL:
-        return 1;
-    case ITEM_S:
-    case ITEM_N:
-    case ITEM_B:
-        return scalar_size(v.type, v.body);
-    case ITEM_M:
-    case ITEM_L:
-    case ITEM_SS:
-    case ITEM_NS:
-    case ITEM_BS:
-        return container_size(v);
-    }
-    TC_ASSERT(!"an item_value has a known type");
-    return 0;
+    return value_size(v.type, v.body);
 }
 
+/* This is often the first access to a stored item. Each length leads to the next, so without the
+ * prefetch the cache misses would happen one after another. */
 uint64_t item_size_bytes(struct tc_slice item) {
-    struct item_iter it = item_iter(item);
-    uint64_t size = 0;
-    struct tc_slice name;
-    struct item_value v;
-    while (item_next(&it, &name, &v))
-        size += name.len + item_value_size_bytes(v);
-    return size;
+    for (size_t at = 0; at < item.len && at < PREFETCH_BYTES_MAX; at += CACHE_LINE_BYTES)
+        __builtin_prefetch(item.data + at);
+    struct item_cursor c = item_cursor(item);
+    (void)item__varint(&c);
+    return elements_size(c, /* are_named= */ true);
 }

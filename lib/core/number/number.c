@@ -3,15 +3,6 @@
 #include "base/assert.h"
 #include "core/number/number_private.h"
 
-enum {
-    CLASS_NEGATIVE = 0x00,
-    CLASS_ZERO = 0x80,
-    CLASS_POSITIVE = 0xff,
-    EXPONENT_BIAS = -NUMBER_EXPONENT_MIN,
-    PAIR_MAX = 100,
-    NEGATIVE_END = 0xff,
-};
-
 _Static_assert(EXPONENT_BIAS + NUMBER_EXPONENT_MAX == 255, "the exponent fills one byte");
 
 tc_err number__fail(enum number_fault fault, enum number_fault *ret_fault) {
@@ -99,11 +90,13 @@ uint64_t number_size_bytes(struct tc_slice number) {
     const uint8_t flip = negative ? 0xff : 0x00;
     const size_t end = number.len - negative;
     TC_ASSERT(end > 2);
-    /* An odd last digit is padded with zero: pairs are d1 * 10 + d2 + 1. */
-    const int count = 2 * (int)(end - 2) - (((number.data[end - 1] ^ flip) - 1) % 10 == 0);
-    const int before_point = (number.data[1] ^ flip) - EXPONENT_BIAS + 1;
-    const int whole = before_point < 0 ? 0 : before_point > count ? count : before_point;
-    return 1u + (uint64_t)((whole + 1) / 2 + (count - whole + 1) / 2) + negative;
+    /* A point inside a pair costs a byte, unless the padding of an odd last digit makes up for it.
+     */
+    const size_t pairs = end - 2;
+    const unsigned exponent = (unsigned)((number.data[1] ^ flip) - EXPONENT_BIAS);
+    const unsigned splits_pair = (exponent < 2 * pairs) & (exponent % 2 == 0);
+    const unsigned is_unpadded = (uint8_t)(number.data[end - 1] ^ flip) % 10u != 1;
+    return 1 + pairs + (splits_pair & is_unpadded) + negative;
 }
 
 const char *number_fault_text(enum number_fault fault) {

@@ -59,6 +59,8 @@ TC_MUST_USE tc_err number_to_u64(struct tc_slice number, uint64_t *ret_value);
 TC_MUST_USE tc_err number_ceil_u64(struct tc_slice number, uint64_t *ret_value);
 /* Append a checked number as decimal text without an exponent, such as "-0.001" or "100000". */
 void number_append_text(struct tc_buf *out, struct tc_slice number);
+/* Write the same text to `to`, which has room for NUMBER_TEXT_BYTES_MAX, and return its end. */
+uint8_t *number_put_text(uint8_t *to, struct tc_slice number);
 /* Return TC_ECORRUPT unless the untrusted bytes are exactly one canonical number. */
 TC_MUST_USE tc_err number_check(struct tc_slice bytes);
 

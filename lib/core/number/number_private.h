@@ -1,8 +1,17 @@
-/* The unpacked form of a number, shared by parsing, printing and arithmetic. */
+/* The encoding and the unpacked form of a number, shared by parsing, printing and arithmetic. */
 #ifndef TC_CORE_NUMBER_PRIVATE_H
 #define TC_CORE_NUMBER_PRIVATE_H
 
 #include "core/number/number.h"
+
+enum {
+    CLASS_NEGATIVE = 0x00,
+    CLASS_ZERO = 0x80,
+    CLASS_POSITIVE = 0xff,
+    EXPONENT_BIAS = -NUMBER_EXPONENT_MIN,
+    PAIR_MAX = 100,
+    NEGATIVE_END = 0xff,
+};
 
 /* Value = (negative ? -1 : 1) * 0.d1 d2 d3 .. * 10^(exponent + 1), d1 != 0; count 0: zero.
  * Digits are 0..9, without trailing zeros. */

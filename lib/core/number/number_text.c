@@ -117,27 +117,45 @@ static uint8_t *put_zeros(uint8_t *at, int count) {
     return at;
 }
 
+#define DECADE(d) d "0" d "1" d "2" d "3" d "4" d "5" d "6" d "7" d "8" d "9"
+static const char PAIRS[] = DECADE("0") DECADE("1") DECADE("2") DECADE("3") DECADE("4") DECADE("5")
+    DECADE("6") DECADE("7") DECADE("8") DECADE("9");
+
+uint8_t *number_put_text(uint8_t *to, struct tc_slice number) {
+    TC_ASSERT(number.len > 0);
+    if (number.data[0] == CLASS_ZERO)
+        return put_zeros(to, 1);
+    const bool negative = number.data[0] == CLASS_NEGATIVE;
+    const uint8_t flip = negative ? 0xff : 0x00;
+    const size_t end = number.len - negative;
+    TC_ASSERT(end > 2 && end <= 2 + NUMBER_DIGITS_MAX / 2);
+    int whole = (number.data[1] ^ flip) - EXPONENT_BIAS + 1; /* digits left before the point */
+    if (negative)
+        *to++ = '-';
+    if (whole <= 0) {
+        *to++ = '0';
+        *to++ = '.';
+        to = put_zeros(to, -whole);
+        whole = -1;
+    }
+    /* To avoid branches, a point is written before every digit, and kept only where it belongs. */
+    for (size_t i = 2; i < end; i++, whole -= 2) {
+        const size_t pair = (number.data[i] ^ flip) - 1u;
+        TC_ASSERT(pair < PAIR_MAX);
+        *to = '.';
+        to += whole == 0;
+        *to++ = (uint8_t)PAIRS[2 * pair];
+        *to = '.';
+        to += whole == 1;
+        *to++ = (uint8_t)PAIRS[2 * pair + 1];
+    }
+    if (whole > 0)
+        return put_zeros(to, whole);
+    to -= (whole < 0) & (to[-1] == '0'); /* the padding of an odd last digit */
+    return to - (to[-1] == '.');
+}
+
 void number_append_text(struct tc_buf *out, struct tc_slice number) {
-    struct number_digits d;
-    number__unpack(number, &d);
     uint8_t *const start = tc_buf_reserve(out, NUMBER_TEXT_BYTES_MAX);
-    uint8_t *at = start;
-    if (d.negative)
-        *at++ = '-';
-    if (d.count == 0)
-        *at++ = '0';
-    else if (d.exponent < 0) {
-        *at++ = '0';
-        *at++ = '.';
-        at = put_zeros(at, -d.exponent - 1);
-    }
-    for (unsigned i = 0; i < d.count; i++) {
-        if (d.exponent >= 0 && (int)i == d.exponent + 1)
-            *at++ = '.';
-        *at++ = (uint8_t)('0' + d.digit[i]);
-    }
-    if (d.count > 0 && d.exponent >= 0)
-        at = put_zeros(at, d.exponent + 1 - (int)d.count);
-    TC_ASSERT(at - start <= NUMBER_TEXT_BYTES_MAX);
-    out->len += (size_t)(at - start);
+    out->len += (size_t)(number_put_text(start, number) - start);
 }
