@@ -69,6 +69,13 @@ void json_item_write(struct tc_buf *out, struct tc_slice item);
 void json_item_write_value(struct tc_buf *out, struct item_value v);
 /* Add a checked item as a member or element, like the json_add functions of json.h. */
 void json_add_item(struct tc_buf *out, const char *key, struct tc_slice item);
+/* Like item_check followed by json_add_item, in one pass. If item_check would fail, return
+ * TC_ECORRUPT and add nothing. */
+TC_MUST_USE tc_err json_add_untrusted_item(struct tc_buf *out, const char *key,
+                                           struct tc_slice item);
+/* Make room for the usual JSON of items with this total encoded size, so that `out` is not copied
+ * while they are added. */
+void json_item_reserve(struct tc_buf *out, size_t encoded_bytes);
 
 /* Fill diag with DynamoDB's SerializationException for a value of the wrong JSON type. The value is
  * the reader's next one, and is not consumed. `wanted` is the expected Java type, such as "String",

@@ -28,6 +28,13 @@ static void check_item(struct tc_slice item) {
     tc_arena_deinit(&arena);
 }
 
+static void check_validators_agree(struct tc_slice bytes) {
+    struct tc_buf text = {0};
+    const bool is_valid = json_add_untrusted_item(&text, NULL, bytes) == TC_OK;
+    TC_ASSERT(is_valid == (item_check(bytes) == TC_OK) && is_valid == (text.len > 0));
+    tc_buf_deinit(&text);
+}
+
 static void check_number(struct tc_slice bytes) {
     struct tc_buf text = {0};
     struct number n;
@@ -50,6 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     const struct tc_slice bytes = tc_slice(data, len);
     size_t range_at = 0;
     struct number n;
+    check_validators_agree(bytes);
     if (item_check(bytes) == TC_OK)
         check_item(bytes);
     if (item_value_check(bytes) == TC_OK)
