@@ -1,4 +1,3 @@
 file(GLOB area_sources CONFIGURE_DEPENDS */*.c)
-find_package(ZLIB REQUIRED)
 tc_library(router_api SOURCES ${area_sources}
-    LINK http_server env_posix engine_system schema core_expr core_json core_item core_number sigv4 base ZLIB::ZLIB)
+    LINK http_server env_posix engine_system schema core_expr core_json core_item core_number sigv4 base deflate)

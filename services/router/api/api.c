@@ -7,10 +7,10 @@
 #include "router/api/api_private.h"
 #include "router/api/api_unbuilt.h"
 
+#include <libdeflate.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/random.h>
-#include <zlib.h>
 
 struct api *api_new(const struct api_config *config) {
     TC_ASSERT(config->executor.execute != NULL && config->region != NULL);
@@ -79,7 +79,7 @@ void api__respond(struct http_request *r, unsigned status, const char *type,
     if (r->answer.len >= API__GZIP_BYTES_MIN && http_gzip_is_accepted(r->head) &&
         !api_is_forwarded(r))
         compress_response(r);
-    uint32_t crc = (uint32_t)crc32_z(0, r->answer.data, r->answer.len);
+    uint32_t crc = libdeflate_crc32(0, r->answer.data, r->answer.len);
     r->status = status;
     tc_buf_printf(&r->headers, "Content-Type: %s\r\nx-amzn-RequestId: %s\r\nx-amz-crc32: %u\r\n",
                   type, request_id, crc);
