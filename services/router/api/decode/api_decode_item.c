@@ -117,6 +117,19 @@ static uint64_t hash_spelling(struct json_reader *r) {
     return hash;
 }
 
+/* A key is compared with the earlier ones only if one of them has the same short hash. */
+bool api__has_duplicates(const struct api_slices *items) {
+    bool seen[2048] = {0};
+    for (size_t i = 0; i < items->count; i++) {
+        bool *is_seen = &seen[tc_hash64(items->items[i], 0) % sizeof seen];
+        for (size_t j = 0; *is_seen && j < i; j++)
+            if (tc_slice_eq(items->items[i], items->items[j]))
+                return true;
+        *is_seen = true;
+    }
+    return false;
+}
+
 static size_t count_distinct(const struct api_slices *keys, struct tc_slice *ret_distinct) {
     size_t count = 0;
     for (size_t i = 0; i < keys->count; i++) {
@@ -137,8 +150,7 @@ static void merge_spellings(struct json_reader r, struct api_slices *keys) {
     uint64_t spellings[API_BATCH_GET_KEYS_MAX];
     bool more;
     TC_ASSERT(keys->count <= API_BATCH_GET_KEYS_MAX);
-    const size_t count = count_distinct(keys, distinct);
-    if (count == keys->count || json_array_begin(&r) != TC_OK)
+    if (!api__has_duplicates(keys) || json_array_begin(&r) != TC_OK)
         return;
     for (size_t i = 0; i < keys->count; i++) {
         if (keys->items[i].len == 0 || json_array_next(&r, &more) != TC_OK || !more)
@@ -148,6 +160,7 @@ static void merge_spellings(struct json_reader r, struct api_slices *keys) {
             if (spellings[k] == spellings[i] && tc_slice_eq(keys->items[k], keys->items[i]))
                 return;
     }
+    const size_t count = count_distinct(keys, distinct);
     memcpy(keys->items, distinct, count * sizeof *distinct);
     keys->count = count;
 }

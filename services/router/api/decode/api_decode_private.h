@@ -93,4 +93,7 @@ void api__check_table_key(struct api_decoder *d, const struct api_list *list, si
  * a violation and return 0. */
 unsigned api__check_enum(struct api_decoder *d, const struct api_field *f, struct tc_slice s);
 
+/* Return true if two of a batch's keys have the same bytes. */
+bool api__has_duplicates(const struct api_slices *items);
+
 #endif

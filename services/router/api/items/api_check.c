@@ -205,14 +205,6 @@ bool api_check_scan(struct api_decoder *d, const void *input) {
     return check_page(d, in, /* query= */ false);
 }
 
-static bool has_duplicates(const struct api_slices *items) {
-    for (size_t i = 0; i < items->count; i++)
-        for (size_t j = 0; j < i; j++)
-            if (tc_slice_eq(items->items[i], items->items[j]))
-                return true;
-    return false;
-}
-
 /* Legacy parameters and expressions cannot be mixed, even for different tables of one request. */
 static bool check_batch_mix(struct api_decoder *d, const struct api_batch_get_table *table,
                             size_t count) {
@@ -241,7 +233,7 @@ bool api_check_batch_get(struct api_decoder *d, const void *input) {
         if (!check_placeholders_have_expression(d, &table[i].names, projection, NULL, false, "") ||
             !check_placeholders(d, &table[i].names, NULL))
             return false;
-        if (has_duplicates(&table[i].keys))
+        if (api__has_duplicates(&table[i].keys))
             return api_invalid(d, "Provided list of item keys contains duplicates");
     }
     return true;

@@ -79,10 +79,6 @@ static void charge_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
 static void keep_item(struct part *p, struct tc_slice item, uint64_t item_bytes) {
     struct batch *b = p->batch;
     p->state = PART_UNPROCESSED;
-    if (item_check(item) != TC_OK) {
-        p->err = TC_ECORRUPT;
-        return;
-    }
     if (__atomic_add_fetch(&b->read_bytes, item_bytes, __ATOMIC_RELAXED) > BATCH_RESPONSE_BYTES_MAX)
         return;
     /* Twice its size: JSON is larger than the encoding. */
@@ -276,7 +272,7 @@ static void validate_and_send(struct batch *b) {
         exec__invalid(b->op);
         return;
     }
-    if (has_duplicates(b)) {
+    if (b->write && has_duplicates(b)) { /* api_check_batch_get has compared the keys of a read */
         tc_buf_append_str(&b->op->diag, "Provided list of item keys contains duplicates");
         exec__invalid(b->op);
         return;

@@ -57,7 +57,7 @@ const struct api_batch_write_table *exec__batch_write_table(const struct batch *
 const struct api_write_request *exec__batch_write_of(const struct part *p);
 
 /* exec_batch_response.c: write the response, after every part has finished. */
-/* Returns false if an item does not match its checksum. */
+/* Returns false if an item is invalid or does not match its checksum. */
 bool exec__batch_respond_get(struct batch *b);
 void exec__batch_respond_write(struct batch *b);
 

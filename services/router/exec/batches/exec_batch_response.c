@@ -1,6 +1,7 @@
 /* Responses to BatchGetItem and BatchWriteItem. */
 #include "router/exec/batches/exec_batch.h"
 
+#include "core/json/json_item.h"
 #include "proto/checksum.h"
 
 enum {
@@ -79,6 +80,10 @@ static bool item_is_intact(const struct part *p) {
 bool exec__batch_respond_get(struct batch *b) {
     const struct api_batch_get *in = b->op->req->input;
     struct tc_buf *out = b->op->req->out;
+    size_t encoded_bytes = 0;
+    for (size_t i = 0; i < b->part_count; i++)
+        encoded_bytes += b->parts[i].item.len;
+    json_item_reserve(out, encoded_bytes);
     api_write_batch_get_begin(out);
     for (size_t t = 0; t < b->table_count; t++) {
         api_write_batch_table_begin(out, exec__batch_get_table(b, t)->given_name);
@@ -88,8 +93,8 @@ bool exec__batch_respond_get(struct batch *b) {
                 continue;
             if (out->len > JSON_BYTES_MAX)
                 p->state = PART_UNPROCESSED;
-            else
-                api_write_page_item(out, tc_buf_slice(&p->item));
+            else if (json_add_untrusted_item(out, NULL, tc_buf_slice(&p->item)) != TC_OK)
+                return false;
             if (!item_is_intact(p))
                 return false;
             tc_buf_deinit(&p->item);

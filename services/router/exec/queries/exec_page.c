@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/reader.h"
+#include "core/json/json_item.h"
 #include "daemon/worker.h"
 #include "router/exec/exec_checksum.h"
 
@@ -87,6 +88,18 @@ static void finish_page(struct exec_op *op) {
     exec__complete(op);
 }
 
+/* Return false if the item is invalid. */
+static bool render_item(struct exec_op *op, struct tc_slice item) {
+    const struct exec_page *p = op->state;
+    if (!op->sink && p->select != API_SELECT_COUNT)
+        return json_add_untrusted_item(op->req->out, NULL, item) == TC_OK;
+    if (item_check(item) != TC_OK)
+        return false;
+    if (op->sink)
+        op->sink->row(op, item);
+    return true;
+}
+
 /* Write the reply's items to the response, in place of those of an earlier attempt. */
 static void render_items(struct route_call *c, const ProtobufCMessage *message) {
     struct exec_op *op = c->user;
@@ -94,15 +107,10 @@ static void render_items(struct route_call *c, const ProtobufCMessage *message) 
     struct tc_reader r = tc_reader(proto_slice(((const Tercet__Pb__RangeReply *)message)->items));
     op->req->out->len = op->output.len;
     p->has_invalid_item = false;
-    while (!tc_reader_at_end(&r)) {
+    json_item_reserve(op->req->out, r.rest.len);
+    while (!p->has_invalid_item && !tc_reader_at_end(&r)) {
         struct tc_slice item = tc_reader_lenbytes(&r);
-        p->has_invalid_item = !tc_reader_ok(&r) || item_check(item) != TC_OK;
-        if (p->has_invalid_item)
-            return;
-        if (op->sink)
-            op->sink->row(op, item);
-        else if (p->select != API_SELECT_COUNT)
-            api_write_page_item(op->req->out, item);
+        p->has_invalid_item = !tc_reader_ok(&r) || !render_item(op, item);
     }
 }
 
