@@ -1,6 +1,7 @@
 /* Serves lookups from routers, pushes from storage nodes and sync requests from peers. */
 #include "memds/shell_private.h"
 
+#include "proto/arena.h"
 #include "proto/bytes.h"
 #include "proto/common.pb-c.h"
 #include "proto/memds.pb-c.h"
@@ -13,10 +14,13 @@ static bool is_from(const struct rpc_frames *frames, const char *daemon) {
 
 static tc_err serve_lookup(struct shell *s, struct tc_slice payload, uint64_t received_ns,
                            struct map_time now) {
-    Tercet__Pb__LookupRequest *request =
-        tercet__pb__lookup_request__unpack(NULL, payload.len, payload.data);
-    if (request == NULL)
+    struct tc_arena arena = {0};
+    const Tercet__Pb__LookupRequest *request =
+        proto_arena_unpack(&arena, &tercet__pb__lookup_request__descriptor, payload);
+    if (request == NULL) {
+        tc_arena_deinit(&arena);
         return TC_EINVAL;
+    }
     const bool is_sampled = tracing_is_sampled(&request->base);
     const uint64_t started_ns = is_sampled ? daemon_now_ns() : 0;
     const tc_err err = map_append_reply(&s->map, request, now.ns, &s->out);
@@ -28,7 +32,7 @@ static tc_err serve_lookup(struct shell *s, struct tc_slice payload, uint64_t re
         tracing_append_served(&s->out, received_ns, started_ns, daemon_now_ns());
     daemon_metric_add(s->config.metrics->lookups_total, request->n_lookups);
     daemon_metric_add(s->config.metrics->lookup_batches_total, 1);
-    tercet__pb__lookup_request__free_unpacked(request, NULL);
+    tc_arena_deinit(&arena);
     return err;
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "cluster/route/route_trace_private.h"
-#include "proto/bytes.h"
+#include "proto/arena.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -136,9 +136,10 @@ static void finish_batch(struct route *r, struct route_batch *b,
 static void on_memds_response(void *user, const struct rpc_reply *reply) {
     struct route_batch *b = user;
     struct route *r = b->route;
-    Tercet__Pb__LookupReply *pb = NULL;
+    struct tc_arena arena = {0};
+    const Tercet__Pb__LookupReply *pb = NULL;
     if (reply->err == TC_OK)
-        pb = tercet__pb__lookup_reply__unpack(NULL, reply->payload.len, reply->payload.data);
+        pb = proto_arena_unpack(&arena, &tercet__pb__lookup_reply__descriptor, reply->payload);
     if (pb)
         route__clock_learn(r, b->sent_ns, pb->wall_ms);
     bool has_untried = pb == NULL && b->tries < daemon_peers_count(r->memds);
@@ -147,13 +148,11 @@ static void on_memds_response(void *user, const struct rpc_reply *reply) {
     if (again)
         route__trace_batch_failed(b, reply->err == TC_OK ? TC_ECORRUPT : reply->err);
     pthread_mutex_unlock(&r->lock);
-    if (again) {
+    if (again)
         send_batch(r, b); /* try the next memds node */
-        return;
-    }
-    finish_batch(r, b, pb, reply->err == TC_OK ? TC_ECORRUPT : TC_EUNAVAILABLE);
-    if (pb)
-        tercet__pb__lookup_reply__free_unpacked(pb, NULL);
+    else
+        finish_batch(r, b, pb, reply->err == TC_OK ? TC_ECORRUPT : TC_EUNAVAILABLE);
+    tc_arena_deinit(&arena);
 }
 
 static void send_batch(struct route *r, struct route_batch *b) {

@@ -18,8 +18,14 @@ static tc_err find_table(struct map *m, const char *name, uint64_t now_ns,
     return TC_OK;
 }
 
-static bool partition_contains(struct tc_slice partition, struct tc_slice key, bool before) {
-    const struct tc_slice end = map__bytes_field(partition, MAP__PARTITION_END);
+static struct tc_slice end_of(struct map__ends *ends, struct tc_slice partition) {
+    struct map__end *end = &ends->at[map__slot_of(partition.data, MAP__ENDS_BITS)];
+    if (end->record != partition.data)
+        *end = (struct map__end){partition.data, map__bytes_field(partition, MAP__PARTITION_END)};
+    return end->key;
+}
+
+static bool is_within_end(struct tc_slice end, struct tc_slice key, bool before) {
     if (end.len == 0)
         return true;
     if (before)
@@ -37,15 +43,16 @@ static bool find_start(struct map *m, uint64_t table_id, struct tc_slice key, bo
                         ret_record);
 }
 
-static tc_err find_partition(struct map *m, uint64_t table_id, const Tercet__Pb__Lookup *lookup,
-                             uint64_t now_ns, struct map__match *found) {
+static tc_err find_partition(struct map *m, struct map__ends *ends, uint64_t table_id,
+                             const Tercet__Pb__Lookup *lookup, uint64_t now_ns,
+                             struct map__match *found) {
     const struct tc_slice key = tc_slice(lookup->key.data, lookup->key.len);
     struct perkle_record r;
     const bool has = find_start(m, table_id, key, lookup->before, &r);
     map__partition_key(&m->scratch, table_id, TC_SLICE_EMPTY);
     const struct tc_slice table = tc_buf_slice(&m->scratch);
     if (has && tc_slice_has_prefix(r.key, table) &&
-        partition_contains(r.value, key, lookup->before)) {
+        is_within_end(end_of(ends, r.value), key, lookup->before)) {
         found->partition = r;
         return TC_OK;
     }
@@ -59,7 +66,8 @@ static tc_err find_partition(struct map *m, uint64_t table_id, const Tercet__Pb_
     return part.count > 0 ? TC_ENOTFOUND : miss_error(m, now_ns);
 }
 
-struct map__match map__find(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns) {
+struct map__match map__find(struct map *m, struct map__ends *ends, const Tercet__Pb__Lookup *lookup,
+                            uint64_t now_ns) {
     struct map__match found = {.err = TC_OK};
     uint64_t table_id = lookup->table_id;
     const bool by_name = lookup->table != NULL && lookup->table[0] != 0;
@@ -70,7 +78,7 @@ struct map__match map__find(struct map *m, const Tercet__Pb__Lookup *lookup, uin
     if (!by_name && (table_id == 0 || !lookup->has_key))
         found.err = TC_EINVAL;
     if (found.err == TC_OK && lookup->has_key)
-        found.err = find_partition(m, table_id, lookup, now_ns, &found);
+        found.err = find_partition(m, ends, table_id, lookup, now_ns, &found);
     return found;
 }
 
@@ -82,6 +90,7 @@ struct map_found map__unpack(struct map *m, const struct map__match *match) {
 }
 
 struct map_found map_lookup(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns) {
-    const struct map__match match = map__find(m, lookup, now_ns);
+    struct map__ends ends = {0};
+    const struct map__match match = map__find(m, &ends, lookup, now_ns);
     return map__unpack(m, &match);
 }

@@ -53,7 +53,23 @@ struct map__match {
     struct tc_slice table;
     struct perkle_record partition; /* its key is empty if there is none */
 };
-struct map__match map__find(struct map *m, const Tercet__Pb__Lookup *lookup, uint64_t now_ns);
+/* Reading a partition's end costs more than finding the partition, so the lookups of one request
+ * share the ends that they have read. It starts zeroed, and is valid until the map changes. */
+enum {
+    MAP__ENDS_BITS = 6
+};
+struct map__ends {
+    struct map__end {
+        const uint8_t *record;
+        struct tc_slice key;
+    } at[1 << MAP__ENDS_BITS];
+};
+/* Hash a record's address to a slot among 2^bits. */
+static inline size_t map__slot_of(const uint8_t *record, unsigned bits) {
+    return (size_t)((uint64_t)(uintptr_t)record * UINT64_C(0x9e3779b97f4a7c15) >> (64 - bits));
+}
+struct map__match map__find(struct map *m, struct map__ends *ends, const Tercet__Pb__Lookup *lookup,
+                            uint64_t now_ns);
 /* Unpack the partition of a match. The result is valid until the next call. */
 struct map_found map__unpack(struct map *m, const struct map__match *match);
 

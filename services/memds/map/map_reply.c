@@ -45,8 +45,7 @@ static size_t written_at(struct written *written, const struct map__match *f, si
     if (f->err != TC_OK || (f->table.len > 0) == (f->partition.key.len > 0))
         return 0;
     const uint8_t *record = f->table.len > 0 ? f->table.data : f->partition.key.data;
-    const uint64_t hash = (uint64_t)(uintptr_t)record * UINT64_C(0x9e3779b97f4a7c15);
-    struct written *w = &written[hash >> (64 - WRITTEN_BITS)];
+    struct written *w = &written[map__slot_of(record, WRITTEN_BITS)];
     if (w->record == record)
         return w->at;
     *w = (struct written){record, at};
@@ -56,13 +55,14 @@ static size_t written_at(struct written *written, const struct map__match *f, si
 tc_err map_append_reply(struct map *m, const Tercet__Pb__LookupRequest *request, uint64_t now_ns,
                         struct tc_buf *out) {
     struct written written[1 << WRITTEN_BITS];
+    struct map__ends ends = {0};
     struct tc_buf body = {0};
     if (request->n_lookups > MAP_LOOKUPS_MAX)
         return TC_EINVAL;
     if (request->once)
         memset(written, 0, sizeof written);
     for (size_t i = 0; i < request->n_lookups; i++) {
-        const struct map__match f = map__find(m, request->lookups[i], now_ns);
+        const struct map__match f = map__find(m, &ends, request->lookups[i], now_ns);
         append_result(m, &f, request->once ? written_at(written, &f, i + 1) : 0, &body, out);
     }
     tc_buf_deinit(&body);
