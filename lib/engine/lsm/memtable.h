@@ -1,4 +1,4 @@
-/* memtable: the changes since a checkpoint, sorted by key (a skip list in an arena).
+/* memtable: the changes since a checkpoint, sorted by key (a B+ tree in an arena).
  *
  * One thread may change a table, or any number may read it. A node is valid until the next change.
  * Memory is released only when the table is freed. NULL is a valid empty table for reading.

@@ -318,6 +318,7 @@ static void mutants_are_caught(void **state) {
 }
 
 int keys_tests(void);
+int memtable_tests(void);
 
 static int run_one_form(void) {
     const struct CMUnitTest tests[] = {
@@ -353,5 +354,5 @@ int main(void) {
 #endif
     const struct CMUnitTest tests[] = {cmocka_unit_test(mutants_are_caught)};
     int failed = cmocka_run_group_tests_name("lsm mutants", tests, NULL, NULL);
-    return failed + harness_run_both_forms(run_one_form) + keys_tests();
+    return failed + harness_run_both_forms(run_one_form) + keys_tests() + memtable_tests();
 }
