@@ -1,6 +1,7 @@
 /* Get, put and delete. Each does all its reads before it changes anything. */
 #include "base/minmax.h"
 #include "engine/lsm/lsm_private.h"
+#include "engine/lsm/replace.h"
 
 enum {
     DIRTY_BYTES_DEFAULT = 1 << 30,
@@ -52,28 +53,38 @@ static bool writes_to_base(struct lsm *t) {
     return !t->layered;
 }
 
-tc_err lsm_prepare(struct lsm *t, struct tc_slice key, bool deletes) {
-    struct tc_slice old;
-    if (writes_to_base(t))
-        return lsm__checked(t, t->layers[0], btree_prepare(lsm__base(t), key, deletes));
-    TC_TRY(lsm__load_sums(t));
-    tc_err err = lsm_get(t, key, &old);
+tc_err lsm_find_old(struct lsm *t, struct tc_slice key, struct lsm_old *ret_old) {
+    *ret_old = (struct lsm_old){.key = key};
+    TC_TRY(writes_to_base(t) ? lsm__checked(t, t->layers[0], btree_reload(lsm__base(t)))
+                             : lsm__load_sums(t));
+    const tc_err err = lsm_get(t, key, &ret_old->value);
+    ret_old->exists = err == TC_OK;
     return err == TC_ENOTFOUND ? TC_OK : err;
 }
 
-/* Replace the key's item in the table and in the totals. */
-static tc_err write_entry(struct lsm *t, struct tc_slice key, struct lsm_entry e) {
-    struct tc_slice old = TC_SLICE_EMPTY;
-    TC_TRY(lsm__load_sums(t));
-    tc_err err = lsm_get(t, key, &old);
-    if (err != TC_OK && (err != TC_ENOTFOUND || e.deleted))
-        return err;
-    e.shadows = err == TC_OK;
+tc_err lsm_prepare(struct lsm *t, struct tc_slice key, bool deletes) {
+    struct lsm_old old;
+    if (writes_to_base(t))
+        return lsm__checked(t, t->layers[0], btree_prepare(lsm__base(t), key, deletes));
+    return lsm_find_old(t, key, &old);
+}
+
+/* Replace the key's item in the table and in the totals. `old` is NULL if it has not been read. */
+static tc_err write_entry(struct lsm *t, struct tc_slice key, const struct lsm_old *old,
+                          struct lsm_entry e) {
+    struct lsm_old found;
+    if (old == NULL) {
+        TC_TRY(lsm_find_old(t, key, &found));
+        old = &found;
+    }
+    if (e.deleted && !old->exists)
+        return TC_ENOTFOUND;
+    e.shadows = old->exists;
     if (e.shadows) {
-        struct btree_item_hash h = btree_item_hash(key, old);
+        struct btree_item_hash h = btree_item_hash(key, old->value);
         btree_sums_remove(t->sums, &h);
         t->item_count--;
-        t->item_bytes -= key.len + old.len;
+        t->item_bytes -= key.len + old->value.len;
     } else {
         lsm_gaps_exclude(&t->gaps, key);
     }
@@ -102,7 +113,8 @@ static tc_err check_room(const struct lsm *t) {
     return t->item_bytes >= bytes_max ? TC_EFULL : TC_OK;
 }
 
-tc_err lsm_put(struct lsm *t, struct tc_slice key, struct tc_slice value) {
+static tc_err put_item(struct lsm *t, struct tc_slice key, const struct lsm_old *old,
+                       struct tc_slice value) {
     if (key.len == 0)
         return TC_EINVAL;
     if (key.len > BTREE_KEY_BYTES_MAX || value.len > LSM_VALUE_BYTES_MAX)
@@ -111,12 +123,28 @@ tc_err lsm_put(struct lsm *t, struct tc_slice key, struct tc_slice value) {
     if (writes_to_base(t))
         return lsm__checked(t, t->layers[0], btree_put(lsm__base(t), key, value));
     TC_TRY(check_room(t));
-    return write_entry(t, key, (struct lsm_entry){.value = value});
+    return write_entry(t, key, old, (struct lsm_entry){.value = value});
 }
 
-tc_err lsm_delete(struct lsm *t, struct tc_slice key) {
+static tc_err delete_item(struct lsm *t, struct tc_slice key, const struct lsm_old *old) {
     t->change++;
     if (writes_to_base(t))
         return lsm__checked(t, t->layers[0], btree_delete(lsm__base(t), key));
-    return write_entry(t, key, (struct lsm_entry){.deleted = true});
+    return write_entry(t, key, old, (struct lsm_entry){.deleted = true});
+}
+
+tc_err lsm_put(struct lsm *t, struct tc_slice key, struct tc_slice value) {
+    return put_item(t, key, NULL, value);
+}
+
+tc_err lsm_replace(struct lsm *t, const struct lsm_old *old, struct tc_slice value) {
+    return put_item(t, old->key, old, value);
+}
+
+tc_err lsm_delete(struct lsm *t, struct tc_slice key) {
+    return delete_item(t, key, NULL);
+}
+
+tc_err lsm_delete_old(struct lsm *t, const struct lsm_old *old) {
+    return delete_item(t, old->key, old);
 }

@@ -100,7 +100,8 @@ static tc_err apply_write(struct replica *r, const struct paxos_entry *e, struct
         r->data.torn_index = e->index;
     TC_TRY(err);
     struct entry_mutation m;
-    for (struct entry_iter it = entry_iter(&w); entry_next(&it, &m);)
+    for (struct entry_iter it = entry_iter(&w);
+         r->data.overlay.keys.count > 0 && entry_next(&it, &m);)
         store_overlay_applied(&r->data.overlay, m.key, e->index);
     store_dedup_add(&r->data.dedup, w.request_id, e->index, store__now_ns(r->store));
     r->group.time.last_write_ns = w.hlc_ns;

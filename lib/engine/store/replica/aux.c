@@ -2,6 +2,7 @@
 
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
+#include "engine/lsm/replace.h"
 #include "engine/store/replica/schema.h"
 
 bool store__aux_is_global(const struct replica *r) {
@@ -76,31 +77,34 @@ tc_err store__aux_recount(struct replica *r) {
     return err == TC_EEND ? TC_OK : err;
 }
 
+static bool may_be_counted(bool global, struct tc_slice key) {
+    return global || index_key_is_auxiliary(key);
+}
+
 tc_err store__aux_prepare(struct lsm *tree, bool global, const struct entry_mutation *m) {
-    struct tc_slice before;
-    TC_TRY(lsm_prepare(tree, m->key, m->op == ENTRY_DELETE));
-    tc_err err = global || index_key_is_auxiliary(m->key) ? lsm_get(tree, m->key, &before) : TC_OK;
-    return err == TC_ENOTFOUND ? TC_OK : err;
+    struct lsm_old old;
+    if (!may_be_counted(global, m->key))
+        return lsm_prepare(tree, m->key, m->op == ENTRY_DELETE);
+    if (m->op == ENTRY_DELETE)
+        TC_TRY(lsm_prepare(tree, m->key, /* deletes= */ true));
+    return lsm_find_old(tree, m->key, &old);
 }
 
 tc_err store__aux_apply_to(struct lsm *tree, struct store_aux *aux, bool global,
                            const struct entry_mutation *m) {
-    struct tc_slice before = TC_SLICE_EMPTY;
-    tc_err err = TC_OK;
-    if (global || index_key_is_auxiliary(m->key))
-        err = lsm_get(tree, m->key, &before);
-    if (err != TC_OK && err != TC_ENOTFOUND)
-        return err;
-    const bool counted = before.len > 0 && is_counted_row(global, m->key, before);
-    const size_t before_bytes = before.len;
+    struct lsm_old old;
+    if (!may_be_counted(global, m->key)) {
+        tc_err err = m->op == ENTRY_PUT ? lsm_put(tree, m->key, m->item) : lsm_delete(tree, m->key);
+        return err == TC_ENOTFOUND ? TC_OK : err;
+    }
+    TC_TRY(lsm_find_old(tree, m->key, &old));
+    const bool counted = old.value.len > 0 && is_counted_row(global, m->key, old.value);
     if (m->op == ENTRY_PUT)
-        err = lsm_put(tree, m->key, m->item);
-    else
-        err = lsm_delete(tree, m->key);
-    if (err != TC_OK && err != TC_ENOTFOUND)
-        return err;
+        TC_TRY(lsm_replace(tree, &old, m->item));
+    else if (old.exists)
+        TC_TRY(lsm_delete_old(tree, &old));
     if (counted)
-        remove_row(aux, m->key, before_bytes);
+        remove_row(aux, m->key, old.value.len);
     if (m->op == ENTRY_PUT)
         store__aux_add(aux, global, m->key, m->item);
     return TC_OK;
