@@ -11,6 +11,7 @@
 struct view {
     struct tc_slice key; /* allocated in scratch */
     struct tc_slice row; /* valid until the next index is processed */
+    uint64_t bytes;      /* of the row; 0 until it is needed */
 };
 
 struct derivation {
@@ -43,13 +44,14 @@ static void add_mutation(struct derivation *d, enum entry_op op, struct tc_slice
 /* ---- index rows */
 
 static tc_err view_of(struct derivation *d, const struct index_def *def, struct tc_slice item,
-                      struct tc_buf *row, struct view *ret) {
+                      uint64_t item_bytes, struct tc_buf *row, struct view *ret) {
     *ret = (struct view){0};
     if (item.len == 0 || !index_row_key(def, item, d->w->key, &d->buf))
         return TC_OK;
     TC_TRY(copy_to_scratch(d, &ret->key));
     if (def->projection == INDEX_ALL) {
         ret->row = item;
+        ret->bytes = item_bytes;
         return TC_OK;
     }
     tc_buf_clear(row);
@@ -58,8 +60,8 @@ static tc_err view_of(struct derivation *d, const struct index_def *def, struct 
     return TC_OK;
 }
 
-static uint64_t row_bytes(const struct view *v) {
-    return v->key.len ? item_size_bytes(v->row) : 0;
+static uint64_t size_of(struct tc_slice item, uint64_t known_bytes) {
+    return known_bytes == 0 && item.len > 0 ? item_size_bytes(item) : known_bytes;
 }
 
 static uint32_t units_of(uint64_t bytes) {
@@ -70,7 +72,7 @@ static uint32_t units_of(uint64_t bytes) {
  * changes is charged as a delete and a put. */
 static void charge_index_units(struct derivation *d, uint8_t id, const struct view *before,
                                const struct view *after) {
-    const uint64_t was = row_bytes(before), is = row_bytes(after);
+    const uint64_t was = before->bytes, is = after->bytes;
     const bool moved = !tc_slice_eq(before->key, after->key);
     const uint32_t units = moved ? units_of(was) + units_of(is) : units_of(was > is ? was : is);
     d->out->units[d->out->unit_count++] = (struct index_units){id, units};
@@ -81,8 +83,8 @@ static tc_err change_local(struct derivation *d, const struct view *before,
     struct tc_slice row = after->row;
     if (before->key.len && !tc_slice_eq(before->key, after->key))
         add_mutation(d, ENTRY_DELETE, before->key, TC_SLICE_EMPTY);
-    d->out->collection_bytes += row_bytes(after);
-    d->out->collection_bytes -= row_bytes(before);
+    d->out->collection_bytes += after->bytes;
+    d->out->collection_bytes -= before->bytes;
     if (after->key.len == 0)
         return TC_OK;
     if (row.data != d->w->new_item.data)
@@ -105,10 +107,12 @@ static tc_err change_global(struct derivation *d, uint8_t id, const struct view 
 
 static tc_err derive_index(struct derivation *d, const struct index_def *def) {
     struct view before, after;
-    TC_TRY(view_of(d, def, d->w->old_item, &d->rows[0], &before));
-    TC_TRY(view_of(d, def, d->w->new_item, &d->rows[1], &after));
+    TC_TRY(view_of(d, def, d->w->old_item, d->w->old_bytes, &d->rows[0], &before));
+    TC_TRY(view_of(d, def, d->w->new_item, d->w->new_bytes, &d->rows[1], &after));
     if (tc_slice_eq(before.key, after.key) && tc_slice_eq(before.row, after.row))
         return TC_OK;
+    before.bytes = size_of(before.row, before.bytes);
+    after.bytes = size_of(after.row, after.bytes);
     charge_index_units(d, def->id, &before, &after);
     if (def->global)
         return change_global(d, def->id, &before, &after);
@@ -137,8 +141,8 @@ static tc_err finish_collection(struct derivation *d) {
     const struct index_write *w = d->w;
     struct tc_slice key, value;
     uint64_t *bytes = &d->out->collection_bytes;
-    *bytes += w->new_item.len ? item_size_bytes(w->new_item) : 0;
-    *bytes -= w->old_item.len ? item_size_bytes(w->old_item) : 0;
+    *bytes += size_of(w->new_item, w->new_bytes);
+    *bytes -= size_of(w->old_item, w->old_bytes);
     if (*bytes == w->collection_bytes)
         return TC_OK;
     if (*bytes > w->collection_bytes_max && *bytes > w->collection_bytes)

@@ -63,9 +63,9 @@ static bool length_check(const struct index_def *d, struct tc_slice item, struct
     if (kept.len && are_unchanged(item, kept, d->hash, d->hash_count) &&
         are_unchanged(item, kept, d->range, d->range_count))
         return true;
-    const bool fits = !are_sound(item, d->hash, d->hash_count) ||
-                      !are_sound(item, d->range, d->range_count) ||
-                      index_row_key(d, item, base_key, &key);
+    const bool fits = index_row_key(d, item, base_key, &key) ||
+                      !are_sound(item, d->hash, d->hash_count) ||
+                      !are_sound(item, d->range, d->range_count);
     tc_buf_deinit(&key);
     /* The attributes that an update keeps also count toward the size limit of a key. */
     if (!fits &&

@@ -25,9 +25,10 @@ enum {
 
 struct index_write {
     struct tc_slice key;
-    struct tc_slice old_item; /* empty: none */
-    struct tc_slice new_item; /* empty: deleted */
-    bool updated;             /* from an update expression: unchanged attributes are not checked */
+    struct tc_slice old_item;      /* empty: none */
+    struct tc_slice new_item;      /* empty: deleted */
+    uint64_t old_bytes, new_bytes; /* their item_size_bytes if the caller has them, or 0 */
+    bool updated; /* from an update expression: unchanged attributes are not checked */
     /* Accept an item whose attributes are not valid keys of an index. The item gets no row in that
      * index, and all other derived rows are maintained as usual. This is meant for items that were
      * accepted before the index existed, namely prepared writes and restored items. */

@@ -111,6 +111,9 @@ bool index_base_key(const struct index_schema *s, struct tc_slice item, struct t
 
 /* ---- projection */
 
+_Static_assert(2 + 2 * INDEX_KEY_ATTRS_MAX + INDEX_ATTRIBUTES_MAX < 0x80,
+               "the number of projected attributes is a varint of one byte");
+
 static bool has_attr_named(const struct index_attr *attrs, size_t count, struct tc_slice name) {
     for (size_t i = 0; i < count; i++)
         if (tc_slice_eq(attrs[i].name, name))
@@ -138,13 +141,12 @@ void index_row_item(const struct index_schema *s, const struct index_def *def, s
     }
     struct tc_slice name;
     struct item_value v;
-    uint64_t count = 0;
-    for (struct item_iter it = item_iter(item); item_next(&it, &name, &v);)
-        count += is_projected(s, def, name);
-    tc_buf_append_varint(out, count);
+    const size_t count_at = out->len;
+    tc_buf_append_u8(out, 0);
     for (struct item_iter it = item_iter(item); item_next(&it, &name, &v);) {
         if (!is_projected(s, def, name))
             continue;
+        out->data[count_at]++;
         tc_buf_append_varint(out, name.len);
         tc_buf_append_slice(out, name);
         tc_buf_append_slice(out, v.encoded);
