@@ -44,23 +44,27 @@ uint64_t tc_reader_u64be(struct tc_reader *r) {
     return __builtin_bswap64(read_little_endian(r, 8));
 }
 
-uint64_t tc_reader_varint(struct tc_reader *r) {
+static inline uint64_t read_varint(struct tc_reader *r) {
     uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = tc_reader_u8(r);
-        if (r->failed)
-            return 0;
-        if (shift == 63 && byte > 1)
+    for (size_t i = 0; i < r->rest.len && !r->failed; i++) {
+        const uint8_t byte = r->rest.data[i];
+        if (7 * i == 63 && byte > 1)
             break;
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if ((byte & 0x80) == 0)
+        v |= (uint64_t)(byte & 0x7f) << (7 * i);
+        if ((byte & 0x80) == 0) {
+            r->rest = tc_slice_from(r->rest, i + 1);
             return v;
+        }
     }
     r->failed = true;
     return 0;
 }
 
+uint64_t tc_reader_varint(struct tc_reader *r) {
+    return read_varint(r);
+}
+
 struct tc_slice tc_reader_lenbytes(struct tc_reader *r) {
-    uint64_t len = tc_reader_varint(r);
+    uint64_t len = read_varint(r);
     return tc_reader_bytes(r, len);
 }
