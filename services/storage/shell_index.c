@@ -8,7 +8,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "cluster/route/route.h"
-#include "proto/bytes.h"
+#include "proto/arena.h"
 #include "shell.h"
 
 enum {
@@ -22,6 +22,7 @@ struct shell_shipment {
     uint64_t token;
     uint64_t table_id;
     uint64_t deadline_ns;
+    struct tc_arena arena; /* holds `rows` */
     Tercet__Pb__IndexRequest *rows;
     tc_err *errs;    /* one per row, written by the thread that completes the row's part */
     uint64_t hlc_ns; /* atomic; latest timestamp at which a part was applied */
@@ -41,7 +42,7 @@ static void send_by_partition(struct shell_shipment *h, size_t first, size_t end
 void shell_shipment_free(struct shell_shipment *h) {
     if (h == NULL)
         return;
-    tercet__pb__index_request__free_unpacked(h->rows, NULL);
+    tc_arena_deinit(&h->arena);
     free(h->errs);
     free(h);
 }
@@ -141,18 +142,20 @@ static void refuse_rows(struct shell *s, uint64_t token, size_t count) {
 }
 
 void shell_index_send(struct shell *s, const struct store_effect *e) {
-    Tercet__Pb__IndexRequest *rows =
-        tercet__pb__index_request__unpack(NULL, e->payload.len, e->payload.data);
+    struct tc_arena arena = {0};
+    Tercet__Pb__IndexRequest *rows = proto_arena_unpack(
+        &arena, &tercet__pb__index_request__descriptor, tc_buf_slice(&e->payload));
     TC_ASSERT(rows != NULL && rows->n_rows > 0 && rows->n_rows <= STORE_INDEX_ROWS_MAX);
     if (s->quiescing || !shell_ensure_route(s)) {
         refuse_rows(s, e->token, rows->n_rows);
-        tercet__pb__index_request__free_unpacked(rows, NULL);
+        tc_arena_deinit(&arena);
         return;
     }
     struct shell_shipment *h = tc_calloc(1, sizeof *h);
     *h = (struct shell_shipment){.shell = s,
                                  .token = e->token,
                                  .table_id = e->table_id,
+                                 .arena = arena,
                                  .rows = rows,
                                  .left = rows->n_rows + 1};
     h->deadline_ns = daemon_now_ns() + INDEX_DEADLINE_MS * UINT64_C(1000000);

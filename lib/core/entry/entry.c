@@ -4,6 +4,11 @@
 #include "base/bytes.h"
 #include "core/entry/change.h"
 
+enum {
+    FRAMING_BYTES = 64, /* usual upper bounds, for sizing the buffer */
+    MUTATION_FRAMING_BYTES = 6,
+};
+
 static uint8_t version_of(const struct entry_write *w) {
     if (w->period > 0)
         return ENTRY_VERSION_CHANGES;
@@ -16,6 +21,11 @@ void entry_write_encode(const struct entry_write *w, const struct entry_mutation
     TC_ASSERT(TC_IMPLIES(w->has_old, w->old_bytes > 0));
     TC_ASSERT(TC_IMPLIES(w->changes.len > 0, w->period > 0));
     const uint8_t version = version_of(w);
+    size_t bytes =
+        FRAMING_BYTES + w->answer.len + w->changes.len + (w->has_old ? w->old_item.len : 0);
+    for (size_t i = 0; i < count; i++)
+        bytes += MUTATION_FRAMING_BYTES + mutations[i].key.len + mutations[i].item.len;
+    (void)tc_buf_reserve(out, bytes);
     tc_buf_append_u8(out, version);
     tc_buf_append_u64(out, w->hlc_ns);
     tc_buf_append(out, w->request_id, sizeof w->request_id);
