@@ -95,6 +95,19 @@ struct tc_slice store__delivery_owner_key(const struct delivery *d, size_t owner
     return tc_slice(d->bytes.data + d->owners[owner].key_at, d->owners[owner].key_len);
 }
 
+bool store__delivery_covers(const struct delivery *d, struct tc_slice key, uint64_t hlc_ns) {
+    size_t low = 0, high = d->owner_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (tc_slice_cmp(store__delivery_owner_key(d, middle), key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    bool found = low < d->owner_count && tc_slice_eq(store__delivery_owner_key(d, low), key);
+    return found && !d->owners[low].failed && d->owners[low].hlc_ns >= hlc_ns;
+}
+
 /* ---- sending */
 
 bool store__delivery_may_start(const struct store *s) {

@@ -77,6 +77,9 @@ void store__delivery_add(struct delivery *d, uint64_t table_id, struct tc_slice 
 /* Return true if no further owner should be added. */
 bool store__delivery_full(const struct delivery *d);
 struct tc_slice store__delivery_owner_key(const struct delivery *d, size_t owner);
+/* Return true if a finished delivery has delivered this owner's rows as of hlc_ns or later. The
+ * owners must be in key order. */
+bool store__delivery_covers(const struct delivery *d, struct tc_slice key, uint64_t hlc_ns);
 /* Return true if the store's limits allow another delivery. */
 bool store__delivery_may_start(const struct store *s);
 /* Send a delivery that has at least one row. The store takes ownership, and frees it after

@@ -69,27 +69,12 @@ bool store__index_waits_add(struct replica *r, struct store_wait *wait) {
     return true;
 }
 
-/* Return the owner with this key if it was delivered successfully. Owners are sorted by key. */
-static const struct delivery_owner *find_owner(const struct delivery *d, struct tc_slice key) {
-    size_t low = 0, high = d->owner_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (tc_slice_cmp(store__delivery_owner_key(d, middle), key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    bool found = low < d->owner_count && tc_slice_eq(store__delivery_owner_key(d, low), key);
-    return found && !d->owners[low].failed ? &d->owners[low] : NULL;
-}
-
 void store__index_waits_delivered(struct store *s, struct store_index_waits *waits,
                                   const struct delivery *d) {
     bool is_all = d->owner_count < STORE_OUTBOX_ITEMS_MAX && !store__delivery_full(d);
     for (struct tc_list *at = waits->queue.next, *next; at != &waits->queue; at = next) {
         next = at->next;
-        const struct delivery_owner *delivered = find_owner(d, response_of(at)->key);
-        if (delivered && delivered->hlc_ns >= response_of(at)->hlc_ns)
+        if (store__delivery_covers(d, response_of(at)->key, response_of(at)->hlc_ns))
             send_response(s, waits, response_of(at));
     }
     if (d->err != TC_OK)

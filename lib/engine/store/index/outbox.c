@@ -53,7 +53,9 @@ static void end_term(struct store_outbox *o) {
         TC_PROBE("index: a term or a schema ended while rows were on their way");
     tc_list_remove(&o->link);
     o->term = 0;
-    o->out = NULL; /* its result will be ignored */
+    o->out = NULL;                      /* its result will be ignored */
+    store__delivery_free(o->delivered); /* its rows will be sent again */
+    o->delivered = NULL;
     store__backfill_end(o);
     store__index_waits_end(o->r->store, &o->waits);
 }
@@ -140,6 +142,10 @@ static uint64_t serve_group(struct store_outbox *o, uint64_t now_ns) {
     tc_list_push_back(&s->index.outboxes, &o->link);
     if (!knows_schema(o) && !TC_MUTANT("outbox-ignores-new-schema"))
         return store__min_ns(next_ns, now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS);
+    if (now_ns >= o->delete_ns)
+        store__outbox_settle(o->r);
+    if (o->delivered)
+        next_ns = store__min_ns(next_ns, o->delete_ns);
     if (o->r->data.aux.outbox_count > 0)
         next_ns = store__min_ns(next_ns, outbox_serve(o, now_ns));
     if (outbox_leads(o) && store__backfill_busy(o))
@@ -197,8 +203,11 @@ void store__outbox_add_row(struct delivery *d, const struct index_schema *schema
     tc_buf_clear(ret_key);
     if (item.len == 0 || !index_row_key(def, item, base_key, ret_key))
         return;
-    index_row_item(schema, def, item, &row);
-    store__delivery_add(d, def->table_id, tc_buf_slice(ret_key), tc_buf_slice(&row), version);
+    if (def->projection != INDEX_ALL) {
+        index_row_item(schema, def, item, &row);
+        item = tc_buf_slice(&row);
+    }
+    store__delivery_add(d, def->table_id, tc_buf_slice(ret_key), item, version);
     tc_buf_deinit(&row);
 }
 
@@ -234,6 +243,8 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
     tc_buf_append_slice(copy, value);
     TC_TRY(index_outbox_key_decode(key, &base_key));
     TC_TRY(index_outbox_decode(tc_buf_slice(copy), &pending));
+    if (o->delivered && store__delivery_covers(o->delivered, key, pending.hlc_ns))
+        return TC_OK;
     probe_deleted_indexes(schema, &pending);
     TC_TRY(store__read_applied(o->r, base_key, &item));
     store__delivery_own(d, key, pending.hlc_ns);
@@ -411,6 +422,25 @@ static void delete_delivered_rows(struct replica *r, const struct delivery *d) {
         r->store->counters.outbox_paid += count;
 }
 
+void store__outbox_settle(struct replica *r) {
+    struct store_outbox *o = r->index.outbox;
+    if (o == NULL || o->delivered == NULL)
+        return;
+    struct delivery *d = o->delivered;
+    o->delivered = NULL;
+    if (outbox_leads(o))
+        delete_delivered_rows(r, d);
+    store__delivery_free(d);
+}
+
+static void postpone_deletions(struct store_outbox *o, const struct delivery *d) {
+    o->delivered = store__delivery_new(o->r, DELIVERY_OUTBOX);
+    o->delete_ns = store__now_ns(o->r->store) + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
+    for (size_t i = 0; i < d->owner_count; i++)
+        if (!d->owners[i].failed)
+            store__delivery_own(o->delivered, store__delivery_owner_key(d, i), d->owners[i].hlc_ns);
+}
+
 void store__outbox_delivered(struct replica *r, const struct delivery *d) {
     struct store_outbox *o = r->index.outbox;
     if (o == NULL || o->out != d)
@@ -424,8 +454,14 @@ void store__outbox_delivered(struct replica *r, const struct delivery *d) {
         TC_PROBE("index: rows were refused and will leave again");
         o->wait_ns = store__now_ns(s) + store__outbox_backoff_ns(s, o->rejections - 1);
     }
-    if (outbox_leads(o))
-        delete_delivered_rows(r, d);
+    const size_t waiting = o->waits.count;
     store__index_waits_delivered(s, &o->waits, d);
+    if (o->waits.count < waiting && d->err == TC_OK && o->delivered == NULL) {
+        postpone_deletions(o, d);
+    } else {
+        store__outbox_settle(r);
+        if (outbox_leads(o))
+            delete_delivered_rows(r, d);
+    }
     store__outbox_wake(s);
 }

@@ -7,6 +7,10 @@
  * batch in flight, and groups are served round-robin. After a rejection, a group backs off
  * exponentially, with jitter. Groups without pending work are not visited.
  *
+ * A client that receives its response often writes again. If a batch has released responses, its
+ * deletions therefore wait up to STORE_OUTBOX_AGAIN_MS for the next write, whose messages and
+ * syncs they then share.
+ *
  * Invariant: an outbox row is deleted only after all index rows of its item are committed in the
  * index. Those index rows must reflect the item as of the outbox row's time or later.
  */
@@ -30,13 +34,15 @@ struct store_outbox {
     struct tc_list link; /* in store_index.outboxes while there is work */
     uint64_t term;       /* the term and schema version that this state belongs to */
     uint64_t schema_version;
-    struct delivery *out; /* the batch in flight, or NULL */
-    struct tc_buf after;  /* the next batch starts after this outbox row */
-    uint64_t wait_ns;     /* earliest time for the next batch */
-    uint32_t rejections;  /* consecutive batches with a rejected row */
-    uint64_t oldest_ns;   /* hybrid time of the oldest row in the previous scan; 0: none */
-    uint64_t round_ns;    /* the same for the current scan */
-    uint64_t ahead_ns;    /* a row's hybrid time that is in the future because of a wrong clock */
+    struct delivery *out;       /* the batch in flight, or NULL */
+    struct delivery *delivered; /* the owners whose outbox rows await their deletion, or NULL */
+    uint64_t delete_ns;         /* latest time for that deletion */
+    struct tc_buf after;        /* the next batch starts after this outbox row */
+    uint64_t wait_ns;           /* earliest time for the next batch */
+    uint32_t rejections;        /* consecutive batches with a rejected row */
+    uint64_t oldest_ns;         /* hybrid time of the oldest row in the previous scan; 0: none */
+    uint64_t round_ns;          /* the same for the current scan */
+    uint64_t ahead_ns; /* a row's hybrid time that is in the future because of a wrong clock */
     uint64_t ahead_since_ns; /* when that time was first seen */
     struct store_backfill backfill;
     struct store_index_waits waits;
@@ -47,6 +53,10 @@ void store__outbox_upkeep(struct replica *r);
 void store__outbox_free(struct replica *r);
 /* Schedule the outbox after a write was applied. r->index.outbox must not be NULL. */
 void store__outbox_applied(struct replica *r);
+
+/* Propose the deletions that are waiting, if any. Call it before a write reads anything, so that
+ * the write starts a new outbox row instead of extending a delivered one. */
+void store__outbox_settle(struct replica *r);
 
 /* Send the batches that are due, for each group in rotation. */
 void store__outbox_tick(struct store *s, uint64_t now_ns);

@@ -1,5 +1,6 @@
 /* Requests for one item. Reads are served immediately, and writes enter the leader's pipeline. */
 #include "core/item/item.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/expr/expr.h"
 #include "engine/store/group/apply.h"
@@ -8,6 +9,7 @@
 #include "engine/store/group/log_fetch.h"
 #include "engine/store/group/replication.h"
 #include "engine/store/group/seal.h"
+#include "engine/store/index/outbox.h"
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/dedup.h"
 #include "engine/store/replica/read.h"
@@ -38,6 +40,7 @@ struct write_op {
     struct store_derivation *derivation; /* in scratch; NULL: no derived rows */
     struct store_versioning versioning;
     uint64_t hlc_ns;
+    uint64_t old_bytes, new_bytes; /* the sizes of the items, once the write is decided */
 };
 
 static void respond_get(struct store *s, struct replica *r, uint64_t token,
@@ -183,7 +186,7 @@ static struct entry_mutation own_mutation(const struct write_op *op) {
 static struct store_encoded_write encode_write(const struct write_op *op) {
     struct entry_write w = {.hlc_ns = op->hlc_ns};
     memcpy(w.request_id, op->req->request_id.data, sizeof w.request_id);
-    w.old_bytes = op->old.len ? item_size_bytes(op->old) : 0;
+    w.old_bytes = op->old_bytes;
     w.has_old = op->old.len > 0 && (op->req->want & TERCET__PB__ITEM_WANT__WANT_OLD);
     w.old_item = op->old;
     const struct entry_mutation m[2] = {own_mutation(op), op->versioning.mutation};
@@ -191,15 +194,6 @@ static struct store_encoded_write encode_write(const struct write_op *op) {
     return op->derivation
                ? encode_derived(op, &w, m)
                : store__write_encode(&op->s->serve.body, &w, m, 1 + op->versioning.count);
-}
-
-/* A write is charged for the larger of the old and the new item. */
-static uint64_t larger_bytes(const struct write_op *op) {
-    uint64_t old_bytes = op->old.len ? item_size_bytes(op->old) : 0;
-    uint64_t new_bytes = 0;
-    if (op->decision.op == ENTRY_PUT)
-        new_bytes = item_size_bytes(op->decision.new_item);
-    return old_bytes > new_bytes ? old_bytes : new_bytes;
 }
 
 static void charge_local(const struct write_op *op) {
@@ -211,7 +205,6 @@ static void charge_local(const struct write_op *op) {
 static void propose_write(struct write_op *op) {
     const struct store_encoded_write write = encode_write(op);
     struct tc_blob *body = write.body;
-    uint64_t bytes = larger_bytes(op); /* proposing invalidates `old` */
     uint64_t index = 0;
     tc_err err = store__write_propose(op->r, write, &index);
     if (err == TC_ELIMIT) { /* the item and its derived rows exceed one entry */
@@ -221,7 +214,7 @@ static void propose_write(struct write_op *op) {
         store__respond_redirect(op->s, op->token, err, op->r, /* is_range= */ false);
     } else {
         op->s->counters.writes++;
-        store__admit_charge_write(op->r, bytes);
+        store__admit_charge_write(op->r, max_u64(op->old_bytes, op->new_bytes));
         if (op->derivation)
             charge_local(op);
         store__defer_write_response(op->r, op->token, op->req, index, body);
@@ -232,10 +225,14 @@ static void propose_write(struct write_op *op) {
 
 static tc_err derive_rows(struct write_op *op) {
     const struct entry_mutation own = own_mutation(op);
+    op->old_bytes = op->old.len ? item_size_bytes(op->old) : 0;
+    op->new_bytes = own.op == ENTRY_PUT ? item_size_bytes(own.item) : 0;
     op->hlc_ns = store__hybrid_time_next(op->r);
     TC_TRY(store__versioning_decide(op->r, &own, op->old, op->hlc_ns, &op->versioning));
     if (op->derivation == NULL)
         return TC_OK;
+    op->derivation->write.old_bytes = op->old_bytes;
+    op->derivation->write.new_bytes = op->new_bytes;
     bool updated = op->req->op == TERCET__PB__ITEM_OP__ITEM_UPDATE;
     return store__derive(op->r, op->derivation, updated, op->old, op->decision.new_item, op->hlc_ns,
                          &op->decision.message);
@@ -257,6 +254,7 @@ static bool admit_write(const struct write_op *op) {
 }
 
 static void write_op_run(struct write_op *op) {
+    store__outbox_settle(op->r);
     if (!admit_write(op) || handle_retry(op))
         return;
     if (store__txn_may_have_locks(op->r) &&

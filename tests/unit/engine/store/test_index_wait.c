@@ -168,6 +168,27 @@ static void a_zero_timeout_disables_the_wait(void **state) {
     assert_true(has_response(c, first));
 }
 
+/* Sending a delivered row or a vacated key again would be harmless, but wasteful. */
+static void deletions_wait_for_the_next_write_or_a_timeout(void **state) {
+    struct cluster *c = *state;
+    const char *const items[] = {ROW("a", "q"), ROW("a", "r"), ROW("a", "s")};
+    start_fake_index(c);
+    const struct replica *r = store__find(c->nodes[index_leader(c, GID)].store, GID);
+    for (size_t i = 0; i < sizeof items / sizeof *items; i++) {
+        const uint64_t token = send_put(c, items[i]);
+        assert_int_equal(r->store->counters.outbox_paid, i);
+        wait_for_rows(c);
+        assert_int_equal(held.rows, i == 0 ? 1 : 2);
+        respond_to_held_rows(c, TC_OK);
+        assert_true(has_response(c, token));
+        assert_int_equal(r->store->counters.outbox_paid, i);
+        assert_int_equal(held.rows, 0);
+    }
+    cluster_run(c, WAIT_MS);
+    assert_int_equal(r->data.aux.outbox_count, 0);
+    assert_int_equal(held.rows, 0);
+}
+
 int index_wait_tests(void);
 
 int index_wait_tests(void) {
@@ -178,6 +199,7 @@ int index_wait_tests(void) {
         INDEX_WAIT_TEST(an_unresponsive_index_delays_one_write),
         INDEX_WAIT_TEST(a_rejection_ends_the_wait),
         INDEX_WAIT_TEST(dropping_the_index_ends_the_wait),
+        INDEX_WAIT_TEST(deletions_wait_for_the_next_write_or_a_timeout),
         INDEX_WAIT_TEST(a_zero_timeout_disables_the_wait),
     };
     return cmocka_run_group_tests_name("index wait", tests, NULL, NULL);
