@@ -131,12 +131,15 @@ static uint32_t search_block(const struct block *b, struct tc_slice key, bool *e
     if (!shares_start(b, key))
         return b->count - 1;
     const uint64_t head = head_of(b, key);
-    uint32_t low = 0, high = b->count - 1;
+    uint32_t high = 0;
+    for (uint32_t left = b->count; left > 1; left -= left / 2) /* has no unpredictable branch */
+        high = b->heads[high + left / 2] <= head ? high + left / 2 : high;
+    uint32_t low = high;
+    while (low > 0 && b->heads[low] == head)
+        low--;
     while (low < high) {
         const uint32_t middle = (low + high + 1) / 2;
-        int order = b->heads[middle] < head ? -1 : 1;
-        if (b->heads[middle] == head)
-            order = tc_slice_cmp(key_at(b, middle), key);
+        const int order = tc_slice_cmp(key_at(b, middle), key);
         if (order == 0) {
             *exact = true;
             return middle;
