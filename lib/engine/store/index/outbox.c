@@ -68,6 +68,7 @@ static void begin_term(struct store_outbox *o) {
     o->term = r->group.term_ballot;
     o->schema_version = r->data.schema->version;
     o->wait_ns = 0;
+    o->gather_index = 0;
     o->rejections = 0;
     o->oldest_ns = o->round_ns = 0;
     tc_buf_clear(&o->after);
@@ -360,16 +361,31 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
     store__delivery_free(d);
 }
 
+/* Return true if the batch should wait for the writes that were pending when it became due. Their
+ * clients would otherwise wait for this batch and then for their own. */
+static bool gathers_writes(struct store_outbox *o, uint64_t now_ns) {
+    if (o->waits.count == 0 || o->r->data.aux.outbox_count >= STORE_OUTBOX_ITEMS_MAX)
+        return false;
+    if (o->gather_index == 0) {
+        o->gather_index = store__group_next_index(o->r) - 1;
+        o->gather_ns = now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
+    }
+    return o->r->data.applied.index < o->gather_index && now_ns < o->gather_ns;
+}
+
 static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
     uint64_t again_ns = now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
     if (o->out)
         return UINT64_MAX;
     if (o->wait_ns > now_ns)
         return o->wait_ns;
+    if (gathers_writes(o, now_ns))
+        return o->gather_ns;
     if (store__task_waits(o->r, STORE_TASK_OUTBOX_SEND) ||
         !store__delivery_may_start(o->r->store) || store__group_may_read(o->r) != TC_OK ||
         store__backfill_awaits_barrier(o))
         return again_ns;
+    o->gather_index = 0;
     send_batch(o, now_ns);
     return o->out ? UINT64_MAX : o->wait_ns > now_ns ? o->wait_ns : again_ns;
 }

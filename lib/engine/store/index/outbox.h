@@ -9,7 +9,7 @@
  *
  * A client that receives its response often writes again. If a batch has released responses, its
  * deletions therefore wait up to STORE_OUTBOX_AGAIN_MS for the next write, whose messages and
- * syncs they then share.
+ * syncs they then share. A small batch waits just as long for writes that are already proposed.
  *
  * Invariant: an outbox row is deleted only after all index rows of its item are committed in the
  * index. Those index rows must reflect the item as of the outbox row's time or later.
@@ -39,6 +39,8 @@ struct store_outbox {
     uint64_t delete_ns;         /* latest time for that deletion */
     struct tc_buf after;        /* the next batch starts after this outbox row */
     uint64_t wait_ns;           /* earliest time for the next batch */
+    uint64_t gather_index;      /* the next batch waits for this entry; 0: not chosen yet */
+    uint64_t gather_ns;         /* but only until this time */
     uint32_t rejections;        /* consecutive batches with a rejected row */
     uint64_t oldest_ns;         /* hybrid time of the oldest row in the previous scan; 0: none */
     uint64_t round_ns;          /* the same for the current scan */

@@ -189,6 +189,22 @@ static void deletions_wait_for_the_next_write_or_a_timeout(void **state) {
     assert_int_equal(held.rows, 0);
 }
 
+static void a_batch_waits_for_a_proposed_write(void **state) {
+    struct cluster *c = *state;
+    start_fake_index(c);
+    (void)send_put(c, ROW("a", "q"));
+    wait_for_rows(c);
+    const uint64_t applied = send_put(c, ROW("b", "q"));
+    cluster_run(c, 8);
+    const uint64_t proposed = send_put(c, ROW("c", "q"));
+    respond_to_held_rows(c, TC_OK);
+    wait_for_rows(c);
+    assert_int_equal(held.rows, 2);
+    respond_to_held_rows(c, TC_OK);
+    assert_true(has_response(c, applied));
+    assert_true(has_response(c, proposed));
+}
+
 int index_wait_tests(void);
 
 int index_wait_tests(void) {
@@ -200,6 +216,7 @@ int index_wait_tests(void) {
         INDEX_WAIT_TEST(a_rejection_ends_the_wait),
         INDEX_WAIT_TEST(dropping_the_index_ends_the_wait),
         INDEX_WAIT_TEST(deletions_wait_for_the_next_write_or_a_timeout),
+        INDEX_WAIT_TEST(a_batch_waits_for_a_proposed_write),
         INDEX_WAIT_TEST(a_zero_timeout_disables_the_wait),
     };
     return cmocka_run_group_tests_name("index wait", tests, NULL, NULL);
