@@ -35,6 +35,12 @@
     X(GAUGE, orders_open, "", "", "splits and merges in progress")                                 \
     X(GAUGE, directory_refused, "", "",                                                            \
       "storage nodes that did not accept the latest node directory")                               \
+    X(GAUGE, provisioned_units, "", "",                                                            \
+      "provisioned throughput of all tables and global indexes, in read units per second; a "      \
+      "write unit counts as three")                                                                \
+    X(GAUGE, zone_down_capacity_units, "", "",                                                     \
+      "estimated read units per second that the stores can serve without the largest zone; 0 "     \
+      "until requests have kept a store busy")                                                     \
     X(GAUGE, table_items, "", "table",                                                             \
       "items in the table, as reported by its partitions' leaders")                                \
     X(GAUGE, table_bytes, "bytes", "table", "total size of the table's items")                     \

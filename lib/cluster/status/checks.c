@@ -227,6 +227,21 @@ static void warn_of_public_secret(struct status *s) {
                    r.max_node);
 }
 
+static void warn_of_overprovisioning(struct status *s) {
+    static const struct status_advice excess = {
+        "", "Add storage nodes to every zone, or lower the provisioned throughput.",
+        "docs/runbooks/overloaded-node.md"};
+    double provisioned = status_range(s, "tercet_autoadmin_provisioned_units").max;
+    double capacity = status_range(s, "tercet_autoadmin_zone_down_capacity_units").max;
+    if (capacity > 0 && provisioned > capacity)
+        status_add(s, false, &excess,
+                   "tables and indexes are provisioned for %.0f read units per second, which is "
+                   "%.0f (%.0f %%) more than the estimated %.0f that the cluster can serve with "
+                   "one zone down; a write unit counts as three read units",
+                   provisioned, provisioned - capacity, (provisioned / capacity - 1) * 100,
+                   capacity);
+}
+
 void status_check(struct status *s) {
     for (size_t i = 0; i < s->daemon_count; i++)
         check_responds(s, &s->daemons[i]);
@@ -241,4 +256,5 @@ void status_check(struct status *s) {
     warn_of_single_instances(s);
     warn_of_mixed_versions(s);
     warn_of_public_secret(s);
+    warn_of_overprovisioning(s);
 }

@@ -1,6 +1,9 @@
 #include "shell_gauges.h"
 
 #include "../observe/shell_groups.h"
+#include "base/alloc.h"
+#include "base/minmax.h"
+#include "core/fair/capacity.h"
 #include "schema/backfill.h"
 
 #include <inttypes.h>
@@ -108,6 +111,50 @@ static void set_largest(struct daemon_metric *family, const struct model *model,
     top->count = 0;
 }
 
+/* ---- provisioned throughput and capacity */
+
+/* The bound keeps the sum over all tables from overflowing. */
+static uint64_t read_units(uint64_t rcu, uint64_t wcu) {
+    return min_u64(rcu, UINT32_MAX) + min_u64(wcu, UINT32_MAX) * FAIR_WRITE_READS;
+}
+
+static uint64_t provisioned_units(const Tercet__Pb__TableDescriptor *d) {
+    if (d->billing != TERCET__PB__BILLING_MODE__BILLING_PROVISIONED ||
+        d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+        return 0;
+    uint64_t units = read_units(d->rcu, d->wcu);
+    for (size_t i = 0; i < d->n_indexes; i++)
+        if (d->indexes[i]->global)
+            units += read_units(d->indexes[i]->rcu, d->indexes[i]->wcu);
+    return units;
+}
+
+/* Unreachable stores count, or an outage would be subtracted twice. */
+static uint64_t zone_down_capacity(const struct shell_view *v) {
+    struct fair_capacity_store *stores = tc_calloc(v->snapshot.node_count + 1, sizeof *stores);
+    size_t count = 0;
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
+        if (!v->nodes[i].draining && v->nodes[i].zone.len > 0)
+            stores[count++] = (struct fair_capacity_store){
+                v->nodes[i].zone, v->reports[i] ? v->reports[i]->capacity_units : 0};
+    uint64_t units = fair_capacity_zone_down(stores, count);
+    free(stores);
+    return units;
+}
+
+static void set_capacity(struct shell_gauges *g, const struct autoadmin_metrics *m,
+                         const struct shell_view *v) {
+    if (v->focus.pass_began)
+        g->provisioned_units = 0;
+    for (size_t i = 0; i < v->focus.table_count; i++)
+        if (v->focus.tables[i].passed)
+            g->provisioned_units += provisioned_units(v->descriptors[i]);
+    if (!v->focus.pass_ended)
+        return;
+    daemon_metric_set(m->provisioned_units, (int64_t)g->provisioned_units);
+    daemon_metric_set(m->zone_down_capacity_units, (int64_t)zone_down_capacity(v));
+}
+
 /* ---- by node */
 
 static void set_draining(struct daemon_metric *family, const struct shell_view *v) {
@@ -140,6 +187,7 @@ void shell_gauges_set(struct shell_gauges *g, const struct autoadmin_metrics *m,
             v->descriptors[i]->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
             set_table(m, v, v->descriptors[i]);
     daemon_metric_set(m->groups_sharing_zone, v->model->crowded_count);
+    set_capacity(g, m, v);
     set_draining(m->node_draining, v);
     daemon_metric_sweep(m->node_draining);
     note_largest(&g->replica_lag, v, replica_lag);
@@ -156,6 +204,8 @@ void shell_gauges_set(struct shell_gauges *g, const struct autoadmin_metrics *m,
 void shell_gauges_clear(struct shell_gauges *g, const struct autoadmin_metrics *m) {
     *g = (struct shell_gauges){0};
     daemon_metric_set(m->groups_sharing_zone, 0);
+    daemon_metric_set(m->provisioned_units, 0);
+    daemon_metric_set(m->zone_down_capacity_units, 0);
     daemon_metric_sweep(m->node_draining);
     sweep_pass(m);
     sweep_pass(m); /* for the series that an unfinished pass has set */

@@ -26,6 +26,7 @@ struct shell_gauge_top {
 
 struct shell_gauges {
     struct shell_gauge_top replica_lag, archive_lag, log_bytes;
+    uint64_t provisioned_units; /* of the tables that the current pass has seen */
 };
 
 /* Set the gauges of the nodes and of the tables in the focus. At the end of a pass, set those of

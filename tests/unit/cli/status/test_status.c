@@ -234,6 +234,21 @@ static void a_shared_zone_is_a_warning(void **state) {
     assert_int_equal(status_problem_count(&status), 0);
 }
 
+#define CAPACITY(units)                                                                            \
+    "tercet_autoadmin_provisioned_units 90000\ntercet_autoadmin_zone_down_capacity_units " #units
+
+static void throughput_beyond_a_known_capacity_is_a_warning(void **state) {
+    (void)state;
+    check("autoadmin", CAPACITY(0), "");
+    assert_int_equal(status.finding_count, 0);
+    check("autoadmin", CAPACITY(90000), "");
+    assert_int_equal(status.finding_count, 0);
+    check("autoadmin", CAPACITY(60000), "");
+    assert_int_equal(status.finding_count, 1);
+    assert_int_equal(status_problem_count(&status), 0);
+    assert_non_null(strstr(status.findings[0].text, "30000 (50 %) more"));
+}
+
 static void a_slow_consumer_is_a_warning(void **state) {
     (void)state;
     check("streams", "tercet_streams_iterator_age_seconds 3601", "");
@@ -317,6 +332,7 @@ int main(void) {
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
         cmocka_unit_test(a_missed_comparison_is_a_warning_despite_earlier_ones),
         cmocka_unit_test(a_shared_zone_is_a_warning),
+        cmocka_unit_test(throughput_beyond_a_known_capacity_is_a_warning),
         cmocka_unit_test(a_slow_consumer_is_a_warning),
         cmocka_unit_test(uptime_is_not_the_age_of_a_restore_point),
         cmocka_unit_test(archives_must_be_the_same),

@@ -1,0 +1,1 @@
+tc_test(core_fair_capacity LINK core_fair)
