@@ -1,17 +1,22 @@
 #!/usr/bin/env python3
-"""How quickly a global table replicates between two regions on this machine. Takes about five minutes.
+"""How quickly a global table replicates between two regions on this machine. Takes about seven minutes.
 
   latency   Time from a write's response until a strongly consistent read in the other region returns the item.
   keep-up   The same latency while 64 connections write items of 1 KB as fast as they can, and the backlog when they stop.
+  cost      The CPU time of both regions per write, against that of a separate cluster with the same table in one region. The two
+            take turns, with 32 connections that write at a fixed rate and then as fast as they can.
   backfill  A replica is added while clients put and delete the table's items. Both regions must then hold exactly what was written.
 
 Partitions have their default throughput limits. The exit status is 1 if a target is missed.
 `./dev bench compare OLD_BUILD` measures what regional tables cost against an older build.
 
-Usage: bench/macro/regions.py BUILD [--only latency|keep-up|backfill] [--round-trip-ms 80] [--seconds 30] [--items 1000000] [--bytes 200]
+Usage: bench/macro/regions.py BUILD [--only latency|keep-up|cost|backfill] [--round-trip-ms 80] [--seconds 30] [--items 1000000] [--bytes 200]
+                              [--rate 1000]
 TERCET_BENCH_PORT: first port; TERCET_BENCH_DIR: where the data goes.
 """
 import argparse
+import collections
+import itertools
 import json
 import math
 import pathlib
@@ -32,6 +37,8 @@ NAMES, PORTS_APART, REPLICATOR = ("us-east-1", "eu-west-1"), 400, "replicator-a"
 POLL_S, ALLOWANCE_MS = 0.005, 200
 BATCH_ITEMS, CHANGE_PAUSE_S = 25, 0.02
 WRITE_UNITS = 20_000
+COST_CONNECTIONS, COST_ROUNDS, COST_RATIO_MAX = 32, 3, 3
+FIRST_KEYS = itertools.count(0, 10**8)
 PROGRESS_S, STALL_S = 10, 120
 BACKLOG_SHARE_MAX = 0.02  # of all writes, in addition to those of the allowed latency
 
@@ -146,6 +153,71 @@ def measure_keep_up(source: Region, target: Region, args: argparse.Namespace) ->
     return bool(backlog <= backlog_max)
 
 
+def write_new_items(cluster: Cluster, seconds: int, rate: int) -> int:
+    """Returns the number of writes. No key is repeated, so a link cannot combine them. A rate of 0 means no limit."""
+    command = [*cluster.write_command("cost", 10**8), "--first", str(next(FIRST_KEYS)), "--connections", str(COST_CONNECTIONS),
+               "--seconds", str(seconds), *(["--rate", str(rate)] if rate else [])]
+    return count_writes(subprocess.run(command, capture_output=True, text=True, check=False))
+
+
+def write_and_replicate(source: Region, target: Region, seconds: int, rate: int) -> int:
+    before = target.rows("received")
+    writes = write_new_items(source, seconds, rate)
+    wait_for("the link to catch up", lambda: target.rows("received") >= before + writes)
+    return writes
+
+
+class Meter:
+    """Adds up the CPU time of a cluster's daemons, by kind."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.used_us: collections.Counter[str] = collections.Counter()
+
+    def __enter__(self) -> None:
+        self.add(-1)
+
+    def __exit__(self, *_: object) -> None:
+        self.add(1)
+
+    def add(self, sign: int) -> None:
+        for node in self.cluster.daemons:
+            self.used_us[node.split("-")[0]] += sign * round(self.cluster.cpu_us(node))
+
+    def describe(self, writes: int) -> str:
+        largest = ", ".join(f"{kind} {us / writes:.0f}" for kind, us in self.used_us.most_common(4))
+        return f"{self.used_us.total() / writes:.0f} us: {largest}"
+
+
+def compare_costs(alone: Cluster, source: Region, target: Region, seconds: int, rate: int) -> bool:
+    regional, sending, receiving = Meter(alone), Meter(source), Meter(target)
+    turn_s, regional_writes, global_writes = math.ceil(seconds / COST_ROUNDS), 0, 0
+    for _ in range(COST_ROUNDS):
+        with regional:
+            regional_writes += write_new_items(alone, turn_s, rate)
+        with sending, receiving:
+            global_writes += write_and_replicate(source, target, turn_s, rate)
+    ratio = (sending.used_us + receiving.used_us).total() / global_writes / (regional.used_us.total() / regional_writes)
+    report("writes/s at a fixed rate" if rate else "writes/s at saturation",
+           f"{regional_writes / turn_s / COST_ROUNDS:.0f} to one region, {global_writes / turn_s / COST_ROUNDS:.0f} to two")
+    report("  CPU per regional write", regional.describe(regional_writes))
+    report(f"  CPU per global write in {source.name}", sending.describe(global_writes))
+    report(f"  CPU per global write in {target.name}", receiving.describe(global_writes))
+    report("  two regions / one region", f"{ratio:.2f}", f"at most {COST_RATIO_MAX}")
+    return ratio <= COST_RATIO_MAX
+
+
+def measure_cost(source: Region, target: Region, args: argparse.Namespace) -> bool:
+    with running_cluster(source.build, source.load, PORT + len(NAMES) * PORTS_APART, limited=True) as alone:
+        for cluster in (alone, source):
+            cluster.create_table("cost", write_units=WRITE_UNITS, stream=False)
+        add_replica(source, target, "cost")
+        write_new_items(alone, 1, args.rate)  # to open connections and fill caches
+        write_and_replicate(source, target, 1, args.rate)
+        met = [compare_costs(alone, source, target, args.seconds, rate) for rate in (args.rate, 0)]
+    return all(met)
+
+
 def change_items(client: Client, items: int, stopped: threading.Event) -> dict[int, str | None]:
     """Puts and deletes random items until it is stopped. Returns their last values, with None for a deleted item."""
     changes: dict[int, str | None] = {}
@@ -203,7 +275,7 @@ def measure_backfill(source: Region, target: Region, args: argparse.Namespace) -
 
 
 def main() -> None:
-    parts = {"latency": measure_latency, "keep-up": measure_keep_up, "backfill": measure_backfill}
+    parts = {"latency": measure_latency, "keep-up": measure_keep_up, "cost": measure_cost, "backfill": measure_backfill}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--only", choices=parts)
@@ -211,9 +283,10 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=30, help="of each measurement except the backfill")
     parser.add_argument("--items", type=int, default=1_000_000, help="in the backfill")
     parser.add_argument("--bytes", type=int, default=200, help="of each value in the backfill")
+    parser.add_argument("--rate", type=int, default=1000, help="writes per second at which the costs are compared")
     args = parser.parse_args()
-    if args.seconds < 1 or args.items < 1000 or args.items % BATCH_ITEMS:
-        parser.error(f"--seconds must be positive, and --items a multiple of {BATCH_ITEMS} and at least 1000")
+    if args.seconds < 1 or args.rate < 1 or args.items < 1000 or args.items % BATCH_ITEMS:
+        parser.error(f"--seconds and --rate must be positive, and --items a multiple of {BATCH_ITEMS} and at least 1000")
     missed = []
     for name in [args.only] if args.only else parts:
         with running_cluster(args.build, args.build / "bench/bench_load", PORT, "--regions", ",".join(NAMES), limited=True) as both:
