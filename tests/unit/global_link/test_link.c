@@ -244,6 +244,59 @@ static void blocked_ranges_leave_memory_for_the_others(void **state) {
         assert_true(read_backlog(polls[i]) > 100000);
 }
 
+/* Answer the oldest read with one row, which must be sent immediately. */
+static void deliver_row(void) {
+    const Tercet__Pb__GroupRequest *read = fx.group_calls->group;
+    const uint64_t index = read->tail->after->index + 1;
+    Tercet__Pb__GroupReply *page = with_row(page_at(index), 1, index, 8);
+    page->group_end = read->end;
+    respond(TC_OK, page);
+    acknowledge(take(&fx.peer_calls), 0);
+}
+
+/* Answer the reads at different times, and return the time until all are repeated together. */
+static uint64_t busy_cycle_ms(size_t groups) {
+    const uint64_t began_ms = fx.now_ms;
+    for (size_t i = 0; i < groups; i++) {
+        deliver_row();
+        pass_time(i < 8);
+    }
+    assert_null(fx.group_calls);
+    while (fx.group_calls == NULL)
+        pass_time(1);
+    size_t reads = 0;
+    for (const struct call *call = fx.group_calls; call != NULL; call = call->next)
+        reads++;
+    assert_int_equal(reads, groups);
+    return fx.now_ms - began_ms;
+}
+
+static void check_cycles(size_t groups, uint64_t expected_ms) {
+    open_link(false, NULL);
+    find_groups(groups);
+    for (int burst = 0; burst < 2; burst++) {
+        pass_time(500);
+        assert_int_equal(busy_cycle_ms(groups), 15);
+        for (int i = 0; i < 5; i++)
+            assert_int_equal(busy_cycle_ms(groups), expected_ms);
+    }
+}
+
+static void one_busy_group_pauses_briefly(void **state) {
+    (void)state;
+    check_cycles(1, 15);
+}
+
+static void busy_groups_share_a_longer_pause(void **state) {
+    (void)state;
+    check_cycles(8, 40);
+}
+
+static void the_shared_pause_is_limited(void **state) {
+    (void)state;
+    check_cycles(64, 100);
+}
+
 static void a_row_that_is_always_deferred_is_read_again(void **state) {
     (void)state;
     struct global_link *link = open_tailing();
@@ -313,6 +366,9 @@ int main(void) {
         FIXTURE_TEST(a_failed_group_does_not_hide_the_later_ones),
         FIXTURE_TEST(idle_links_lend_their_memory),
         FIXTURE_TEST(blocked_ranges_leave_memory_for_the_others),
+        FIXTURE_TEST(one_busy_group_pauses_briefly),
+        FIXTURE_TEST(busy_groups_share_a_longer_pause),
+        FIXTURE_TEST(the_shared_pause_is_limited),
         FIXTURE_TEST(a_row_that_is_always_deferred_is_read_again),
         FIXTURE_TEST(a_fill_is_stalled_until_it_advances),
         FIXTURE_TEST(a_fill_resumes_after_its_checkpoint),

@@ -55,6 +55,8 @@ struct global_link {
     size_t calls;    /* in flight */
     uint32_t probes; /* not 0: a batch has failed, and only probes are sent until one succeeds */
     struct link_timer probe_timer, backlog_timer;
+    uint64_t resume_ms;    /* the end of the current or the last shared pause */
+    size_t paused_cursors; /* that have joined that pause */
     bool closed, complete, saw_suspect;
     uint64_t latency_ms;
     uint64_t fill_advanced_ms;            /* or when the link was opened */

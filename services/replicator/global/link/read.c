@@ -11,7 +11,9 @@
 enum {
     POLL_BYTES_MAX = 64 << 10,
     POLL_WAIT_MS = 2000,
-    COALESCE_MS = 10,
+    PAUSE_MS_MIN = 10,
+    PAUSE_MS_PER_CURSOR = 5,
+    PAUSE_MS_MAX = 100,
     LAGGING_PAGES_MAX = 32,
 };
 
@@ -87,6 +89,21 @@ static void approach_goal(struct link_cursor *c, bool lags) {
     }
 }
 
+/* However few rows a batch has, it costs three calls and a log entry in the peer. Cursors that have
+ * sent all their rows therefore pause, and the more of them there were last time, the longer. They
+ * resume together, so that their batches share wakeups, packets and the peer's log syncs. Return
+ * the time that remains. */
+static uint64_t join_pause(struct global_link *link) {
+    const uint64_t now_ms = link__now_ms(link->links);
+    if (now_ms > link->resume_ms) {
+        const uint64_t pause_ms = min_u64(link->paused_cursors * PAUSE_MS_PER_CURSOR, PAUSE_MS_MAX);
+        link->resume_ms = max_u64(link->resume_ms + pause_ms, now_ms + PAUSE_MS_MIN);
+        link->paused_cursors = 0;
+    }
+    link->paused_cursors++;
+    return link->resume_ms - now_ms;
+}
+
 static void take_log_page(struct link_cursor *c, const Tercet__Pb__GroupReply *page) {
     const uint64_t age_ms = link__estimate_backlog(c, page);
     link__copy_position(&c->position, page->position);
@@ -98,7 +115,8 @@ static void take_log_page(struct link_cursor *c, const Tercet__Pb__GroupReply *p
     link__send_page(c, page->rows, page->n_rows, &claim, age_ms);
     c->caught_up = page->entries_behind == 0;
     if (c->caught_up)
-        link__timer_start(c->link->links, &c->timer, COALESCE_MS);
+        link__timer_start(c->link->links, &c->timer,
+                          page->n_rows > 0 ? join_pause(c->link) : PAUSE_MS_MIN);
 }
 
 static void take_page(struct link_cursor *c, const Tercet__Pb__GroupReply *page, bool suspect) {
@@ -165,7 +183,7 @@ static void handle_reply(struct link_cursor *c, tc_err err, const Tercet__Pb__Gr
     } else if (err == TC_EEND && c->step == LINK_TAIL) {
         TC_PROBE("link: the log does not continue");
         link__cursor_restart(c);
-        link__timer_start(c->link->links, &c->timer, COALESCE_MS);
+        link__timer_start(c->link->links, &c->timer, PAUSE_MS_MIN);
     } else {
         retry_later(c, err, page);
     }
