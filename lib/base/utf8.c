@@ -25,6 +25,12 @@ size_t tc_utf8_char(const uint8_t *at, const uint8_t *end) {
     return left < 4 || !is_continuation_byte(at[3]) || overlong || beyond ? 0 : 4;
 }
 
+static bool is_ascii32(const uint8_t *at) {
+    uint64_t w[4];
+    memcpy(w, at, sizeof w);
+    return ((w[0] | w[1] | w[2] | w[3]) & UINT64_C(0x8080808080808080)) == 0;
+}
+
 bool tc_utf8_valid(struct tc_slice text) {
     if (text.len == 0)
         return true;
@@ -33,6 +39,8 @@ bool tc_utf8_valid(struct tc_slice text) {
     while (at < end) {
         if (end - at >= 8 && tc_utf8_ascii8(at)) {
             at += 8;
+            while (end - at >= 32 && is_ascii32(at))
+                at += 32;
             continue;
         }
         const size_t len = tc_utf8_char(at, end);

@@ -18,6 +18,8 @@
 #include <stdlib.h>
 
 #include <cmocka.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 static void err_table_names_and_classes(void **state) {
     (void)state;
@@ -25,6 +27,19 @@ static void err_table_names_and_classes(void **state) {
     assert_int_equal(tc_err_class(TC_EUNKNOWN), TC_CLASS_UNKNOWN);
     assert_int_equal(tc_err_from_wire(-4), TC_ETHROTTLED);
     assert_int_equal(tc_err_from_wire(77), TC_EINTERNAL);
+}
+
+static void hash128_is_the_same_on_every_processor(void **state) {
+    (void)state;
+    uint8_t bytes[3000];
+    struct tc_prng prng = tc_prng(1);
+    for (size_t len = 1; len <= sizeof bytes; len++) {
+        const uint64_t seed = tc_prng_u64(&prng);
+        bytes[len - 1] = (uint8_t)seed;
+        const XXH128_hash_t want = XXH3_128bits_withSeed(bytes, len, seed);
+        const struct tc_hash128 got = tc_hash128(tc_slice(bytes, len), seed);
+        assert_true(got.lo == want.low64 && got.hi == want.high64);
+    }
 }
 
 static void crc32c_known_answers(void **state) {
@@ -224,6 +239,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(buffer_shrinks_when_mostly_empty),
         cmocka_unit_test(err_table_names_and_classes),
+        cmocka_unit_test(hash128_is_the_same_on_every_processor),
         cmocka_unit_test(crc32c_known_answers),
         cmocka_unit_test(reader_round_trips_buf),
         cmocka_unit_test(reader_rejects_overlong_varint),
