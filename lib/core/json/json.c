@@ -27,9 +27,9 @@ tc_err json__fail(struct json_reader *r, tc_err err, const uint8_t *at) {
     return r->err;
 }
 
-static void skip_space(struct json_reader *r) {
+static inline void skip_space(struct json_reader *r) {
     const uint8_t *at = r->at;
-    while (at < r->end && (*at == ' ' || *at == '\n' || *at == '\t' || *at == '\r'))
+    while (at < r->end && *at <= ' ' && (*at == ' ' || *at == '\n' || *at == '\t' || *at == '\r'))
         at++;
     r->at = at;
 }
@@ -79,7 +79,7 @@ static tc_err open_container(struct json_reader *r, enum json_type type) {
 }
 
 /* Advance to the container's next member, or consume its closing bracket. */
-static tc_err next_member(struct json_reader *r, uint8_t close, bool *ret_more) {
+static inline tc_err next_member(struct json_reader *r, uint8_t close, bool *ret_more) {
     TC_ASSERT(r->depth > 0 || r->err != TC_OK);
     if (r->err != TC_OK)
         return r->err;

@@ -4,9 +4,25 @@
 #include "base/utf8.h"
 #include "core/json/json_private.h"
 
-/* Return true if any of eight bytes may be special or is not ASCII. */
-static inline bool needs_slow_path8(const uint8_t *at) {
-    return json__special8(at) || !tc_utf8_ascii8(at);
+typedef int8_t bytes16 __attribute__((vector_size(16)));
+typedef uint64_t words2 __attribute__((vector_size(16)));
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "a word's first byte is its lowest");
+
+/* Return the first quote, backslash, control character or non-ASCII byte, or else `end`. */
+static inline const uint8_t *skip_plain(const uint8_t *at, const uint8_t *end) {
+    for (; end - at >= 16; at += 16) {
+        bytes16 v; /* signed, so non-ASCII bytes are negative */
+        memcpy(&v, at, sizeof v);
+        const words2 found = (words2)((v < 0x20) | (v == '"') | (v == '\\'));
+        if (found[0] != 0)
+            return at + __builtin_ctzll(found[0]) / 8;
+        if (found[1] != 0)
+            return at + 8 + __builtin_ctzll(found[1]) / 8;
+    }
+    while (at < end && *at >= 0x20 && *at < 0x80 && *at != '"' && *at != '\\')
+        at++;
+    return at;
 }
 
 static int parse_hex4(const uint8_t *at) {
@@ -61,16 +77,14 @@ static size_t escape_len(const uint8_t *at, const uint8_t *end) {
     }
 }
 
-/* Validate the string at the reader's position, and point *ret_end at its closing quote. */
-static tc_err scan_string(struct json_reader *r, const uint8_t **ret_end, bool *ret_escaped) {
-    const uint8_t *at = r->at + 1;
+/* Validate the rest of a string from `at`, and point *ret_end at its closing quote. */
+static tc_err scan_string(struct json_reader *r, const uint8_t *at, const uint8_t **ret_end,
+                          bool *ret_escaped) {
     const uint8_t *const end = r->end;
     bool escaped = false;
     for (;;) {
-        while (end - at >= 8 && !needs_slow_path8(at))
-            at += 8;
-        while (at < end && *at >= 0x20 && *at < 0x80 && *at != '"' && *at != '\\')
-            at++;
+        if (at < end && *at < 0x80)
+            at = skip_plain(at, end);
         if (at == end || *at < 0x20)
             return json__fail(r, TC_EINVAL, at);
         if (*at == '"')
@@ -154,10 +168,11 @@ static uint8_t *unescape_string(const uint8_t *at, const uint8_t *end, uint8_t *
 
 tc_err json__string(struct json_reader *r, struct tc_slice *ret_text) {
     TC_ASSERT(r->at < r->end && *r->at == '"');
-    const uint8_t *quote = NULL;
-    bool escaped = false;
-    TC_TRY(scan_string(r, &quote, &escaped));
     const uint8_t *const start = r->at + 1;
+    const uint8_t *quote = skip_plain(start, r->end);
+    bool escaped = false;
+    if (quote == r->end || *quote != '"')
+        TC_TRY(scan_string(r, quote, &quote, &escaped));
     if (escaped) {
         uint8_t *copy = tc_arena_alloc(r->arena, (size_t)(quote - start));
         if (copy == NULL)
@@ -173,7 +188,7 @@ tc_err json__string_skip(struct json_reader *r) {
     TC_ASSERT(r->at < r->end && *r->at == '"');
     const uint8_t *quote = NULL;
     bool escaped = false;
-    TC_TRY(scan_string(r, &quote, &escaped));
+    TC_TRY(scan_string(r, r->at + 1, &quote, &escaped));
     r->at = quote + 1;
     return TC_OK;
 }

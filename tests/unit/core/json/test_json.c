@@ -107,6 +107,27 @@ static void rejects_invalid_json(void **state) {
     assert_int_equal(at, DEPTH);
 }
 
+static void every_byte_is_checked_at_every_position(void **state) {
+    (void)state;
+    struct tc_arena arena = {0};
+    uint8_t text[90];
+    for (size_t at = 1; at < sizeof text - 1; at++) {
+        for (unsigned c = 0; c < 256; c++) {
+            memset(text, 'x', sizeof text);
+            text[0] = text[sizeof text - 1] = '"';
+            text[at] = (uint8_t)c;
+            struct json_reader r = json_reader(tc_slice(text, sizeof text), &arena, 1);
+            struct tc_slice got = TC_SLICE_EMPTY;
+            const bool is_valid = c >= 0x20 && c < 0x80 && c != '\\';
+            assert_int_equal(json_string(&r, &got), is_valid ? TC_OK : TC_EINVAL);
+            if (is_valid)
+                assert_int_equal(got.len, c == '"' ? at - 1 : sizeof text - 2);
+            assert_int_equal(tc_utf8_valid(tc_slice(text, sizeof text)), c < 0x80);
+        }
+    }
+    tc_arena_deinit(&arena);
+}
+
 static void pulls_values(void **state) {
     (void)state;
     struct tc_arena arena;
@@ -340,11 +361,17 @@ static void fields_are_read(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(accepts_json),         cmocka_unit_test(rejects_invalid_json),
-        cmocka_unit_test(pulls_values),         cmocka_unit_test(fields_are_read),
-        cmocka_unit_test(integers_have_bounds), cmocka_unit_test(a_full_arena_is_reported),
-        cmocka_unit_test(strings_round_trip),   cmocka_unit_test(numbers_and_names_are_written),
-        cmocka_unit_test(commas_are_added),     cmocka_unit_test(base64_round_trips),
+        cmocka_unit_test(accepts_json),
+        cmocka_unit_test(rejects_invalid_json),
+        cmocka_unit_test(every_byte_is_checked_at_every_position),
+        cmocka_unit_test(pulls_values),
+        cmocka_unit_test(fields_are_read),
+        cmocka_unit_test(integers_have_bounds),
+        cmocka_unit_test(a_full_arena_is_reported),
+        cmocka_unit_test(strings_round_trip),
+        cmocka_unit_test(numbers_and_names_are_written),
+        cmocka_unit_test(commas_are_added),
+        cmocka_unit_test(base64_round_trips),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
