@@ -15,6 +15,7 @@ static bool reserve_write_buffer(struct wal *w, uint64_t bytes) {
     struct wal_batch *b = &w->batch;
     if (bytes <= b->memory_bytes)
         return true;
+    bytes += bytes / 2; /* so that slowly growing batches do not each get new memory */
     void *memory = NULL;
     if (posix_memalign(&memory, WAL_BLOCK_BYTES, (size_t)bytes) != 0)
         return false;
@@ -201,10 +202,22 @@ static tc_err begin_segment(struct wal_batch *b) {
     return tc_file_write_at(b->file, 0, b->memory, WAL_BLOCK_BYTES);
 }
 
+/* Zero all of the batch except the bodies, which encode_record overwrites. */
+static void clear_around_bodies(const struct wal_batch *b) {
+    uint8_t *from = b->memory;
+    for (size_t i = 0; i < b->queue.count; i++) {
+        const struct wal_queued *q = &b->queue.records[i];
+        uint8_t *body = body_at(b, q->offset);
+        memset(from, 0, (size_t)(body - from));
+        from = body + tc_blob_slice(q->body).len;
+    }
+    memset(from, 0, (size_t)(b->memory + b->frame.batch_bytes - from));
+}
+
 tc_err wal_batch_write(struct wal_batch *b) {
     if (b->begins_segment)
         TC_TRY(begin_segment(b));
-    memset(b->memory, 0, b->frame.batch_bytes);
+    clear_around_bodies(b);
     if (b->cipher)
         (void)crypto_cipher_begin(b->cipher);
     encode_frame(b, 0, WAL_FRAME_HEAD);
