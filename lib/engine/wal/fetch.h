@@ -13,6 +13,9 @@ struct wal_fetch;
 
 /* Return true if wal_read would have to read the entry from the disk. */
 bool wal_read_blocks(const struct wal *w, uint64_t group_id, uint64_t idx);
+/* Drop the group's large, durable entries up to `idx` from the cache, because no reader is
+ * expected. They remain readable from the disk. */
+void wal_evict_large(struct wal *w, uint64_t group_id, uint64_t idx);
 /* Prepare to read the entries from `first`, which must exist, up to `last`. The fetch ends earlier
  * at the end of the group's log, or with the entry that reaches bytes_max. */
 struct wal_fetch *wal_fetch_new(const struct wal *w, uint64_t group_id, uint64_t first,

@@ -40,6 +40,7 @@ struct wal_group_index {
     size_t head;
     size_t count;
     size_t cap;
+    uint64_t evicted_idx; /* wal_evict_large has passed the entries up to this one */
     struct wal_state_item states[WAL_STATE_TYPES];
 };
 

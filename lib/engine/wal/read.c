@@ -1,12 +1,15 @@
 #include "engine/wal/private.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/probe.h"
+#include "engine/wal/fetch.h"
 
 #include <stdlib.h>
 
 enum {
     WAL_RING_COUNT_MIN = 256,
+    LARGE_BODY_BYTES = 16 << 10,
 };
 
 static struct wal_item *cached_item(struct wal *w, const struct wal_cached *c) {
@@ -57,6 +60,20 @@ void wal__cache_shrink(struct wal *w) {
             wal__index_uncache(&w->index, item);
         c->head = (c->head + 1) % c->cap;
         c->count--;
+    }
+}
+
+void wal_evict_large(struct wal *w, uint64_t group_id, uint64_t idx) {
+    struct wal_group_index *g = wal__index_group(&w->index, group_id);
+    if (g == NULL || g->count == 0)
+        return;
+    for (uint64_t at = max_u64(g->evicted_idx + 1, g->items[g->head].entry.idx); at <= idx; at++) {
+        struct wal_item *item = wal__index_find(g, at);
+        if (item == NULL || item->entry.lsn > w->durable_lsn)
+            return;
+        if (item->entry.body_len >= LARGE_BODY_BYTES)
+            wal__index_uncache(&w->index, item);
+        g->evicted_idx = at;
     }
 }
 

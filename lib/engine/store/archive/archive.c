@@ -14,9 +14,11 @@
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
+#include "engine/store/group/replication.h"
 #include "engine/store/rollback/hold.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/wal/fetch.h"
 
 #include <stdio.h>
 
@@ -157,7 +159,18 @@ void store__archive_hurry(struct replica *r, uint64_t index) {
     store__schedule_touch(r, store__now_ns(r->store));
 }
 
+/* Large entries would otherwise push the entries of all other groups out of the log's cache.
+ * Streams and other regions may still read an entry after it is archived. */
+static void evict_archived(const struct replica *r) {
+    const bool has_stream = r->data.schema && r->data.schema->capture_count > 0;
+    const bool is_global = r->group.replication.loaded && !store__replication_is_absent(r);
+    if (r->store->options.archive_required && !has_stream && !is_global)
+        wal_evict_large(r->store->wal, r->group_id,
+                        min_u64(r->status.archived, r->data.applied.index));
+}
+
 void store__archive_schedule(struct replica *r, uint64_t now_ns) {
+    evict_archived(r);
     update_archive_lag(r, now_ns);
     if (!r->archive.offered && now_ns >= r->archive.next_ns && tc_list_empty(&r->archive.link))
         tc_list_push_back(&r->store->archive.offers, &r->archive.link);

@@ -2,6 +2,7 @@
 #include "rig.h"
 
 #include "base/crc32c.h"
+#include "engine/wal/fetch.h"
 #include "engine/wal/private.h"
 
 static void test_crashes(void **state) {
@@ -243,6 +244,25 @@ static void test_urgent_records_fill_batch_after_batch(void **state) {
     rig_free(r);
 }
 
+static void test_only_large_durable_entries_are_evicted(void **state) {
+    (void)state;
+    struct rig *r = rig_new(1);
+    struct tc_blob *body = NULL;
+    (void)rig_append_one(r, 1, 1, 100);
+    (void)rig_append_one(r, 1, 2, 17000);
+    wal_evict_large(r->wal, 1, 2);
+    assert_true(rig_write_batch(r));
+    wal_evict_large(r->wal, 1, 1);
+    assert_false(wal_read_blocks(r->wal, 1, 2));
+    wal_evict_large(r->wal, 1, 3);
+    assert_false(wal_read_blocks(r->wal, 1, 1));
+    assert_true(wal_read_blocks(r->wal, 1, 2));
+    assert_int_equal(wal_read(r->wal, 1, 2, &body), TC_OK);
+    assert_int_equal(body->len, 17000);
+    tc_blob_unref(body);
+    rig_free(r);
+}
+
 /* An old entry of an idle group must not make the cache ring grow with a busy group's traffic. */
 static void test_memory_follows_what_is_live(void **state) {
     (void)state;
@@ -271,6 +291,7 @@ static void test_memory_follows_what_is_live(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_invalid_appends_are_rejected),
+        cmocka_unit_test(test_only_large_durable_entries_are_evicted),
         cmocka_unit_test(test_memory_follows_what_is_live),
         cmocka_unit_test(test_urgent_records_fill_batch_after_batch),
         cmocka_unit_test(test_damaged_body_is_reported_and_repaired),
