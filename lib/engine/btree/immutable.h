@@ -46,6 +46,11 @@ void btree_join_pool(struct btree *t, const struct btree_opts *opts);
  * failure is TC_EIO, because the rename cannot be taken back. */
 TC_MUST_USE tc_err btree_sync_rename(struct tc_fs *fs, const char *path);
 
+/* btree_snapshot_next in two steps, so that a large value that is not needed is never read.
+ * btree_snapshot_last_value requires that the snapshot's last step returned a key. */
+TC_MUST_USE tc_err btree_snapshot_next_key(struct btree_snapshot *s, struct tc_slice *ret_key);
+TC_MUST_USE tc_err btree_snapshot_last_value(struct btree_snapshot *s, struct tc_slice *ret_value);
+
 /* Test the tree's filter. Returns TC_ENOTFOUND if the key is certainly absent, and TC_OK if it may
  * be present or there is no filter. About 1 % of absent keys pass. Other errors as btree_get. */
 TC_MUST_USE tc_err btree_filter_test(struct btree *t, struct tc_slice key);

@@ -1,4 +1,5 @@
 #include "engine/btree/btree_private.h"
+#include "engine/btree/immutable.h"
 
 #include <stdlib.h>
 
@@ -183,8 +184,7 @@ static tc_err next_leaf(struct btree_snapshot *s) {
     return TC_OK;
 }
 
-tc_err btree_snapshot_next(struct btree_snapshot *s, struct tc_slice *ret_key,
-                           struct tc_slice *ret_value) {
+tc_err btree_snapshot_next_key(struct btree_snapshot *s, struct tc_slice *ret_key) {
     if (s->err == TC_OK && s->depth == 0)
         TC_TRY(btree_snapshot_seek(s, TC_SLICE_EMPTY));
     if (s->err == TC_OK &&
@@ -193,9 +193,24 @@ tc_err btree_snapshot_next(struct btree_snapshot *s, struct tc_slice *ret_key,
     if (s->err != TC_OK)
         return s->err;
     struct btree_snapshot_level *leaf = &s->level[s->depth - 1];
-    struct tc_slice key = btree_page_key(btree_page_of(leaf->data), leaf->at);
+    *ret_key = btree_page_key(btree_page_of(leaf->data), leaf->at++);
+    return TC_OK;
+}
+
+/* After an error, the next step returns the same key again. */
+tc_err btree_snapshot_last_value(struct btree_snapshot *s, struct tc_slice *ret_value) {
+    struct btree_snapshot_level *leaf = &s->level[s->depth - 1];
+    leaf->at--;
     TC_TRY(btree__snapshot_value(s, ret_value));
-    *ret_key = key;
     leaf->at++;
+    return TC_OK;
+}
+
+tc_err btree_snapshot_next(struct btree_snapshot *s, struct tc_slice *ret_key,
+                           struct tc_slice *ret_value) {
+    struct tc_slice key;
+    TC_TRY(btree_snapshot_next_key(s, &key));
+    TC_TRY(btree_snapshot_last_value(s, ret_value));
+    *ret_key = key;
     return TC_OK;
 }

@@ -144,8 +144,7 @@ struct lsm_input {
     struct lsm_layer *layer;
     struct btree_snapshot *snap;
     struct tc_slice key; /* empty: the layer is exhausted */
-    struct tc_slice stored;
-    bool consumed; /* `key` must be advanced */
+    bool consumed;       /* `key` must be advanced */
 };
 struct lsm_snapshot {
     struct tc_list link;                     /* in the tree's `snapshots` */
@@ -153,7 +152,8 @@ struct lsm_snapshot {
     uint32_t input_count;
     uint32_t head_generation; /* if the reader also reads the head; otherwise UINT32_MAX */
     uint64_t page_reads;
-    bool has_base; /* the first input is the base */
+    bool skips_replaced; /* replaced values are not read, so `shadows` is meaningless */
+    bool has_base;       /* the first input is the base */
     struct btree_stamp stamp;
     struct tc_buf blob;
 };

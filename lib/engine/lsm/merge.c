@@ -69,6 +69,7 @@ tc_err lsm__merge_new(struct lsm *t, const struct lsm_choice *choice,
                                 .last = newest->span.last,
                                 .digest_before = oldest->span.digest_before,
                                 .digest = newest->span.digest};
+    inputs->skips_replaced = lsm_merge_rewrites_base(m);
     if (!lsm_merge_rewrites_base(m)) {
         struct btree_stats stats = btree_stats(newest->tree);
         m->totals =

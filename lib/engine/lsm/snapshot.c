@@ -71,7 +71,7 @@ tc_err lsm_snapshot_seek(struct lsm_snapshot *s, struct tc_slice key) {
 
 static tc_err advance_input(struct lsm_snapshot *s, struct lsm_input *in) {
     uint64_t reads_before = btree_snapshot_page_reads(in->snap);
-    tc_err err = btree_snapshot_next(in->snap, &in->key, &in->stored);
+    tc_err err = btree_snapshot_next_key(in->snap, &in->key);
     s->page_reads += btree_snapshot_page_reads(in->snap) - reads_before;
     if (err == TC_EEND)
         in->key = TC_SLICE_EMPTY;
@@ -79,8 +79,15 @@ static tc_err advance_input(struct lsm_snapshot *s, struct lsm_input *in) {
     return in->consumed ? err : TC_OK;
 }
 
-static struct lsm_entry entry_of(const struct lsm_snapshot *s, uint32_t i) {
-    return lsm_entry_decode(s->inputs[i].stored, i > 0 || !s->has_base);
+static tc_err read_entry(struct lsm_snapshot *s, uint32_t i, struct lsm_entry *ret_entry) {
+    struct lsm_input *in = &s->inputs[i];
+    struct tc_slice stored = TC_SLICE_EMPTY;
+    uint64_t reads_before = btree_snapshot_page_reads(in->snap);
+    tc_err err = btree_snapshot_last_value(in->snap, &stored);
+    s->page_reads += btree_snapshot_page_reads(in->snap) - reads_before;
+    in->consumed = err != TC_OK; /* advancing then returns to the same key */
+    *ret_entry = lsm_entry_decode(stored, i > 0 || !s->has_base);
+    return err;
 }
 
 tc_err lsm__snapshot_next_entry(struct lsm_snapshot *s, struct tc_slice *ret_key,
@@ -100,11 +107,15 @@ tc_err lsm__snapshot_next_entry(struct lsm_snapshot *s, struct tc_slice *ret_key
     }
     if (count == 0)
         return TC_EEND;
+    bool shadows = false;
+    for (uint32_t k = s->skips_replaced ? count - 1 : 0; k < count; k++) {
+        TC_TRY(read_entry(s, lowest[k], ret_entry));
+        shadows = k == 0 ? ret_entry->shadows : shadows;
+    }
     for (uint32_t k = 0; k < count; k++)
         s->inputs[lowest[k]].consumed = true;
     *ret_key = s->inputs[lowest[0]].key;
-    *ret_entry = entry_of(s, lowest[count - 1]);
-    ret_entry->shadows = entry_of(s, lowest[0]).shadows;
+    ret_entry->shadows = shadows;
     return TC_OK;
 }
 
