@@ -63,25 +63,27 @@ static int32_t unzigzag(uint64_t v) {
     return (int32_t)((u >> 1) ^ (0U - (u & 1)));
 }
 
-void rpc__batch_append(struct tc_buf *message, const struct rpc_frame *head,
-                       const struct rpc__payload *p) {
+void rpc__batch_append_head(struct tc_buf *message, const struct rpc_frame *head, size_t len) {
     uint8_t fields[RPC__FRAME_HEAD_BYTES_MAX];
     uint8_t *at = put_field(fields, TAG_KIND, head->kind);
     at = put_field(at, TAG_ID, head->id);
     at = put_field(at, TAG_REPLY, head->reply);
     at = put_field(at, TAG_ERR, zigzag(head->err));
     at = put_field(at, TAG_DEADLINE, head->deadline_ms);
-    at = put_field(at, TAG_PAYLOAD, p->len);
+    at = put_field(at, TAG_PAYLOAD, len);
     size_t fields_len = (size_t)(at - fields);
-    uint8_t *to = tc_buf_reserve(message, p->len + RPC__FRAME_HEAD_BYTES_MAX + 16);
+    uint8_t *to = tc_buf_reserve(message, RPC__FRAME_HEAD_BYTES_MAX + 16);
     uint8_t *start = to;
     *to++ = TAG_FRAMES;
-    to = put_varint(to, fields_len + p->len);
+    to = put_varint(to, fields_len + len);
     memcpy(to, fields, fields_len);
-    to += fields_len;
-    rpc__payload_write(p, to);
-    message->len += (size_t)(to - start) + p->len;
-    TC_ASSERT(message->len <= message->cap);
+    message->len += (size_t)(to - start) + fields_len;
+}
+
+void rpc__batch_append(struct tc_buf *message, const struct rpc_frame *head,
+                       const struct rpc__payload *p) {
+    rpc__batch_append_head(message, head, p->len);
+    rpc__payload_write(p, tc_buf_extend(message, p->len));
 }
 
 /* Skip a field that a later protocol version added. */

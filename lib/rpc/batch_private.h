@@ -30,6 +30,7 @@ enum {
 struct rpc__payload {
     struct tc_slice bytes;
     const ProtobufCMessage *message;
+    struct tc_buf *movable; /* holds `bytes`, and an outbox may take its memory; or NULL */
     size_t len;
 };
 
@@ -38,6 +39,8 @@ struct rpc__payload rpc__payload_bytes(struct tc_slice bytes);
 struct rpc__payload rpc__payload_message(const ProtobufCMessage *message);
 void rpc__payload_write(const struct rpc__payload *p, uint8_t *to);
 
+/* Append all of a frame that precedes its payload of `len` bytes. head->payload is ignored. */
+void rpc__batch_append_head(struct tc_buf *message, const struct rpc_frame *head, size_t len);
 /* Append a frame with payload p. head->payload is ignored. */
 void rpc__batch_append(struct tc_buf *message, const struct rpc_frame *head,
                        const struct rpc__payload *p);

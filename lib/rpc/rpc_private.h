@@ -239,10 +239,15 @@ TC_MUST_USE tc_err rpc__hello_check(const struct rpc *rpc, const struct rpc_fram
 struct rpc__chunk {
     struct rpc__chunk *next;
     struct tc_buf bytes;
+    struct tc_buf moved;    /* the last frame's payload, if it was not copied to `bytes` */
     uint64_t seq;           /* increasing sequence number within the outbox */
     uint64_t release_bytes; /* window bytes of one-way frames, released when it is sent */
     uint32_t frames;
 };
+
+static inline size_t rpc__chunk_bytes(const struct rpc__chunk *c) {
+    return c->bytes.len + c->moved.len;
+}
 
 struct rpc__outbox {
     struct rpc__chunk *head, *tail;

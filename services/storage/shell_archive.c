@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "engine/store/foreign_archive.h"
+#include "rpc/buffer.h"
 #include "shell.h"
 
 enum {
@@ -76,7 +77,7 @@ static bool is_any_connected(struct shell *s) {
 }
 
 /* On success, the offer belongs to post_response. */
-static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_slice payload) {
+static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_buf *payload) {
     struct connected_archivers connected = {0};
     uint64_t key =
         store_segment_may_spread(s->store, offer->group_id) ? offer->group_id : FAILOVER_KEY_FIRST;
@@ -86,14 +87,14 @@ static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_s
         size_t at =
             failover_choose(&s->archiver_failover, &connected.servers, key, daemon_now_ns());
         offer->archiver_id = connected.servers.ids[at];
-        err = rpc_peer_request(connected.peers[at], TERCET__PB__FRAME_KIND__FRAME_SEGMENT, payload,
-                               OFFER_DEADLINE_MS, post_response, offer);
+        err = rpc_peer_request_buffer(connected.peers[at], TERCET__PB__FRAME_KIND__FRAME_SEGMENT,
+                                      payload, OFFER_DEADLINE_MS, post_response, offer);
     }
     daemon_peers_release(s->archivers);
     return err;
 }
 
-static void send_offer(struct shell *s, uint64_t group_id, struct tc_slice payload) {
+static void send_offer(struct shell *s, uint64_t group_id, struct tc_buf *payload) {
     struct offer *offer = tc_calloc(1, sizeof *offer);
     bool is_short = store_segment_is_short(s->store, group_id);
     *offer = (struct offer){.shell = s, .group_id = group_id, .is_short = is_short};
@@ -113,7 +114,7 @@ void shell_archive(struct shell *s) {
         uint64_t group_id = 0;
         tc_err err = store_segment_next(s->store, &payload, &group_id);
         if (err == TC_OK)
-            send_offer(s, group_id, tc_buf_slice(&payload));
+            send_offer(s, group_id, &payload);
         tc_buf_deinit(&payload);
         if (err != TC_OK)
             return;

@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "pings.h"
+#include "rpc/buffer.h"
 #include "shell.h"
 
 enum {
@@ -156,8 +157,8 @@ static uint32_t kind_of(enum store_effect_type type) {
     return TERCET__PB__FRAME_KIND__FRAME_PAXOS;
 }
 
-static void send_one_way(struct shell *s, struct rpc_peer *to, const struct store_effect *e) {
-    if (to && rpc_peer_send(to, kind_of(e->type), tc_buf_slice(&e->payload)) != TC_OK)
+static void send_one_way(struct shell *s, struct rpc_peer *to, struct store_effect *e) {
+    if (to && rpc_peer_send_buffer(to, kind_of(e->type), &e->payload) != TC_OK)
         DAEMON_DEBUG(s->daemon->log, "message not sent: target=%s", e->addr);
 }
 
@@ -168,18 +169,18 @@ static void on_response(void *user, const struct rpc_reply *reply) {
 }
 
 /* Returns false if the message was not sent. */
-static bool send_as_request(struct shell_node *n, const struct store_effect *e) {
+static bool send_as_request(struct shell_node *n, struct store_effect *e) {
     if (n->data == NULL || n->is_asking)
         return false;
     n->is_asking = true;
-    if (rpc_peer_request(n->data, kind_of(e->type), tc_buf_slice(&e->payload), /* deadline_ms= */ 0,
-                         on_response, n) == TC_OK)
+    if (rpc_peer_request_buffer(n->data, kind_of(e->type), &e->payload, /* deadline_ms= */ 0,
+                                on_response, n) == TC_OK)
         return true;
     n->is_asking = false;
     return false;
 }
 
-void shell_node_send(struct shell *s, const struct store_effect *e) {
+void shell_node_send(struct shell *s, struct store_effect *e) {
     struct shell_node *n = use_node(s, e->addr);
     if (e->type == STORE_SEND_CHUNK) {
         if (n->bulk == NULL)

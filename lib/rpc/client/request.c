@@ -1,3 +1,4 @@
+#include "rpc/buffer.h"
 #include "rpc/client/peer_private.h"
 #include "rpc/message.h"
 
@@ -89,6 +90,22 @@ tc_err rpc_peer_send(struct rpc_peer *peer, uint32_t kind, struct tc_slice paylo
 tc_err rpc_peer_send_message(struct rpc_peer *peer, uint32_t kind,
                              const ProtobufCMessage *message) {
     struct rpc__payload p = rpc__payload_message(message);
+    return queue_one_way(peer, (struct rpc_frame){.kind = kind}, &p);
+}
+
+static struct rpc__payload movable_payload(struct tc_buf *b) {
+    return (struct rpc__payload){.bytes = tc_buf_slice(b), .movable = b, .len = b->len};
+}
+
+tc_err rpc_peer_request_buffer(struct rpc_peer *peer, uint32_t kind, struct tc_buf *payload,
+                               uint32_t deadline_ms, rpc_reply_fn done, void *user) {
+    struct rpc__payload p = movable_payload(payload);
+    struct rpc_frame head = {.kind = kind, .deadline_ms = deadline_ms};
+    return queue_request(peer, head, &p, done, user);
+}
+
+tc_err rpc_peer_send_buffer(struct rpc_peer *peer, uint32_t kind, struct tc_buf *payload) {
+    struct rpc__payload p = movable_payload(payload);
     return queue_one_way(peer, (struct rpc_frame){.kind = kind}, &p);
 }
 

@@ -3,6 +3,7 @@
 #include "base/prng.h"
 #include "proto/common.pb-c.h"
 #include "rpc/batch_private.h"
+#include "rpc/buffer.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -150,6 +151,27 @@ static void test_echo(void **state) {
 static void test_echo_many_threads(void **state) {
     (void)state;
     echo_64(3);
+}
+
+static void test_large_buffers_are_moved(void **state) {
+    static const size_t lens[] = {1, 70000, 2, 70001, 300000, 3};
+    struct pair *w = *state;
+    struct rpc_peer *p = pair_peer(w, 0);
+    for (int count = 1, sent = 0; count <= 6; count++) {
+        rpc_hold(w->client->rpc);
+        for (int i = 0; i < count; i++, sent++) {
+            struct tc_buf b = {0};
+            memset(tc_buf_extend(&b, lens[i]), i + 1, lens[i]);
+            assert_int_equal(rpc_peer_request_buffer(p, KIND_ECHO, &b, 0, tally_done, &w->tally),
+                             TC_OK);
+            assert_int_equal(b.len, lens[i] > 3 ? 0 : lens[i]);
+            tc_buf_deinit(&b);
+        }
+        rpc_release(w->client->rpc);
+        gate_wait(&w->tally.gate, &w->tally.ok, sent);
+        assert_int_equal(w->tally.last_len, lens[count - 1]);
+        assert_int_equal(w->tally.last_byte, count);
+    }
 }
 
 static void test_errors_notes_and_large(void **state) {
@@ -430,6 +452,7 @@ int main(void) {
         cmocka_unit_test(test_envelope),
         cmocka_unit_test(test_echo),
         cmocka_unit_test(test_echo_many_threads),
+        PAIR_TEST(test_large_buffers_are_moved),
         PAIR_TEST(test_errors_notes_and_large),
         PAIR_TEST(test_window_and_deadline),
         PAIR_TEST(test_bytes_window),
