@@ -8,6 +8,10 @@
 #include <stdio.h>
 
 static bool encode_entries(const Tercet__Pb__SegmentOffer *m, struct tc_buf *entries) {
+    size_t bytes = 0;
+    for (size_t i = 0; i < m->n_entries; i++)
+        bytes += ARCHIVE_ENTRY_HEADER_BYTES + m->entries[i]->body.len;
+    (void)tc_buf_reserve(entries, bytes);
     for (size_t i = 0; i < m->n_entries; i++) {
         const Tercet__Pb__LogEntry *e = m->entries[i];
         if (e->type == 0 || e->type > UINT16_MAX || e->flags > UINT16_MAX)
