@@ -21,7 +21,7 @@ CMD ["haproxy", "-db", "-f", "/etc/haproxy/haproxy.cfg"]
 # Debian 12's librdkafka cannot use SCRAM with Kafka 4. Debian 13 has compatible versions of all these libraries.
 FROM debian:trixie-slim AS cluster
 RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-    libgrpc29t64 libprotobuf-c1 libssl3t64 libcurl4t64 libdeflate0 libedit2 libexpat1 libzstd1 libmicrohttpd12t64 librdkafka1 zlib1g ca-certificates openssl >/dev/null && \
+    libgrpc29t64 libprotobuf-c1 libssl3t64 libcurl4t64 libdeflate0 libjemalloc2 libedit2 libexpat1 libzstd1 libmicrohttpd12t64 librdkafka1 zlib1g ca-certificates openssl >/dev/null && \
     rm -rf /var/lib/apt/lists/* && mkdir -p /data /var/lib/tercet && chown nobody /data /var/lib/tercet
 COPY --from=build /out/bin/ /usr/local/bin/
 ENV TERCET_LOCAL_DIR=/data

@@ -2,7 +2,7 @@
 #include "pings.h"
 #include "shell.h"
 
-#include "daemon/process/heap.h"
+#include "allocator.h"
 #include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 
@@ -233,7 +233,7 @@ int main(int argc, char **argv) {
         .user = &st,
     };
     int code = 0;
-    daemon_heap_reuse_large_buffers();
+    allocator_setup();
     if (!daemon_setup(&st.daemon, &spec, argc, argv, &code))
         return code;
     tc_err err = start_storage(&st);
