@@ -71,16 +71,21 @@ static void print_node_json(const struct node_row *n) {
     emit_uint("leads", n->tally.leads);
     emit_uint("wal_bytes", r ? r->wal_bytes : 0);
     emit_uint("disk_free_bytes", r ? r->disk_free_bytes : 0);
+    emit_uint("disk_size_bytes", r ? r->disk_size_bytes : 0);
     emit_end();
 }
 
 static void print_node(const struct node_row *n) {
     const Tercet__Pb__NodeInfoReply *r = n->report;
+    char used[16] = "?"; /* older releases do not report the size */
+    if (r && r->disk_size_bytes > 0)
+        snprintf(used, sizeof used, "%.0f%%",
+                 100 - 100 * (double)r->disk_free_bytes / (double)r->disk_size_bytes);
     if (r)
-        printf("%-14s %-5s %-22s %-9s %8zu %5zu %8zu %6zu %9.1f %9.1f\n", n->node, n->zone, n->addr,
-               n->state, n->tally.kinds[GROUP_STORAGE], n->tally.kinds[GROUP_LOG],
+        printf("%-14s %-5s %-22s %-9s %8zu %5zu %8zu %6zu %9.1f %9.1f %5s\n", n->node, n->zone,
+               n->addr, n->state, n->tally.kinds[GROUP_STORAGE], n->tally.kinds[GROUP_LOG],
                n->tally.kinds[GROUP_LEARNER], n->tally.leads, (double)r->wal_bytes / 1e6,
-               (double)r->disk_free_bytes / 1e9);
+               (double)r->disk_free_bytes / 1e9, used);
     else
         printf("%-14s %-5s %-22s silent     does not respond\n", n->node[0] ? n->node : "?",
                n->zone[0] ? n->zone : "?", n->addr);
@@ -159,8 +164,8 @@ static int run_nodes(const struct command_call *call) {
     if (call->json)
         emit_array(NULL);
     else
-        printf("%-14s %-5s %-22s %-9s %8s %5s %8s %6s %9s %9s\n", "NODE", "ZONE", "ADDRESS",
-               "STATE", "STORAGE", "LOG", "LEARNERS", "LEADS", "WAL MB", "FREE GB");
+        printf("%-14s %-5s %-22s %-9s %8s %5s %8s %6s %9s %9s %5s\n", "NODE", "ZONE", "ADDRESS",
+               "STATE", "STORAGE", "LOG", "LEARNERS", "LEADS", "WAL MB", "FREE GB", "USED");
     for (size_t i = 0; i < c->storage_count; i++) {
         struct node_row row = row_of(c, &v.records, i);
         if (was_removed(c, &v.records, i))
@@ -194,6 +199,7 @@ const struct command nodes_command = {
                    "  LOG\tNumber of replicas that have only the log.\n"
                    "  LEARNERS\tNumber of replicas that are being added to a group.\n"
                    "  LEADS\tNumber of groups that the node leads.\n"
+                   "  USED\tPercentage of the file system that is in use, including other data.\n"
                    "\n"
                    "STATE is one of:\n"
                    "  up\tThe node responds normally.\n"

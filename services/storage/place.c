@@ -1,6 +1,7 @@
 #include "place.h"
 
 #include "base/err.h"
+#include "base/hash.h"
 #include "daemon/process/cgroup.h"
 #include "env/posix/posix.h"
 
@@ -8,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum {
     CORES_PER_STORE = 4, /* its log, RPC and disk threads also need CPU */
@@ -64,4 +66,16 @@ tc_err place_of(const struct storage_options *o, const struct daemon *d, uint32_
                 offset_port(listen, number, ret->listen, sizeof ret->listen) &&
                 offset_port(addr, number, ret->addr, sizeof ret->addr);
     return fits ? TC_OK : TC_EINVAL;
+}
+
+uint64_t place_disk_id(struct place *p) {
+    char boot_id[64];
+    struct stat st;
+    FILE *file = p->disk_id == 0 ? fopen("/proc/sys/kernel/random/boot_id", "re") : NULL;
+    if (file == NULL)
+        return p->disk_id;
+    if (fgets(boot_id, sizeof boot_id, file) && stat(p->dir, &st) == 0)
+        p->disk_id = tc_hash64(tc_slice_str(boot_id), st.st_dev);
+    (void)fclose(file);
+    return p->disk_id;
 }

@@ -21,6 +21,7 @@ struct place {
     char dir[TC_FS_PATH_MAX];
     char listen[STORE_ADDR_BYTES_MAX];
     char addr[STORE_ADDR_BYTES_MAX]; /* address advertised to other nodes */
+    uint64_t disk_id;                /* see place_disk_id */
 };
 
 /* Return the number of stores to run. This is --store-threads, unless more store directories exist.
@@ -30,5 +31,8 @@ uint32_t place_count(const struct storage_options *o, const char *data);
  * the port exceeds 65535. */
 TC_MUST_USE tc_err place_of(const struct storage_options *o, const struct daemon *d,
                             uint32_t number, struct place *ret);
+/* Return a number that is equal for stores on one file system of one machine, also across
+ * containers, or 0 if it cannot be determined. The directory must exist. The result is cached. */
+uint64_t place_disk_id(struct place *p);
 
 #endif

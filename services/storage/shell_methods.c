@@ -74,7 +74,10 @@ METHOD(delete_replica, DeleteReplicaRequest) {
 }
 
 METHOD(node_info, NodeInfoRequest) {
+    Tercet__Pb__NodeInfoReply machine = TERCET__PB__NODE_INFO_REPLY__INIT;
+    machine.disk_id = place_disk_id(&s->place);
     store_node_info_request(s->store, req, &a->out);
+    proto_append(&a->out, &machine.base); /* concatenated messages unpack as one */
     return TC_OK;
 }
 

@@ -155,6 +155,7 @@ static void fill_items(const struct replica *r, Tercet__Pb__ReplicaInfo *info,
     fill_locals(r, info, parts);
     if (r->tree) {
         struct btree_stats stats = lsm_stats(r->tree);
+        info->disk_bytes = stats.file_bytes;
         info->item_count = stats.item_count - r->data.aux.count;
         info->item_bytes = stats.item_bytes - r->data.aux.bytes;
     }
@@ -294,8 +295,10 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     reply->uptime_ms = 1 + (store__now_ns(s) - s->opened_ns) / STORE_MS_NS;
     reply->wal_bytes = wal_space(s->wal).used_bytes;
     struct tc_fs_space space = {0};
-    if (tc_fs_space(s->env.fs, s->dir, &space) == TC_OK)
+    if (tc_fs_space(s->env.fs, s->dir, &space) == TC_OK) {
         reply->disk_free_bytes = space.free_bytes;
+        reply->disk_size_bytes = space.total_bytes;
+    }
     struct store_disk disk = store_disk(s);
     reply->disk_fill = (uint32_t)disk.fill;
     reply->disk_slow = disk.slow;
