@@ -1,6 +1,7 @@
 #include "engine/store/cluster/directory.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "core/cluster/format_levels.h"
 #include "engine/store/cluster/addresses.h"
 #include "engine/store/cluster/keys.h"
@@ -87,12 +88,24 @@ static void learn_node_address(struct store *s, Tercet__Pb__DirectoryNode *n) {
     store__addresses_correct(s, n->store_uuid, &n->addr);
 }
 
+/* A small disk has few replicas, but must not attract replacements for that reason. Scale the
+ * number of replicas to the store with the most free space. */
+static uint32_t load_of(const Tercet__Pb__DirectoryNode *n, uint64_t most_free_bytes) {
+    const double scale =
+        n->disk_free_bytes ? (double)most_free_bytes / (double)n->disk_free_bytes : 1;
+    const double load = scale * n->replicas;
+    return load < INT32_MAX ? (uint32_t)load : INT32_MAX;
+}
+
 static void adopt_directory(struct store *s, Tercet__Pb__Directory *pb_take) {
     size_t count = pb_take->n_nodes;
     struct store_directory next = {.pb = pb_take,
                                    .stores = calloc(count + 1, sizeof *next.stores),
                                    .avoid_until_ns = calloc(count + 1, sizeof(uint64_t))};
     TC_ASSERT(next.stores && next.avoid_until_ns);
+    uint64_t most_free_bytes = 0;
+    for (size_t i = 0; i < count; i++)
+        most_free_bytes = max_u64(most_free_bytes, pb_take->nodes[i]->disk_free_bytes);
     for (size_t i = 0; i < count; i++) {
         const Tercet__Pb__DirectoryNode *n = pb_take->nodes[i];
         struct heal_store *to = &next.stores[i];
@@ -100,7 +113,7 @@ static void adopt_directory(struct store *s, Tercet__Pb__Directory *pb_take) {
                                   .state = state_of(n),
                                   .process =
                                       heal_process(tc_slice_str(n->node), tc_slice_str(n->addr)),
-                                  .load = n->replicas};
+                                  .load = load_of(n, most_free_bytes)};
         if (n->store_uuid.len == sizeof to->uuid)
             memcpy(to->uuid, n->store_uuid.data, sizeof to->uuid);
         if (find_node(&next, proto_slice(n->store_uuid)) == SIZE_MAX)
