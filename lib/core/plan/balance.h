@@ -8,7 +8,7 @@
 enum plan_excess {
     PLAN_EXCESS_LEADERS = 1 << 0,  /* the groups that it leads weigh more than those of others */
     PLAN_EXCESS_LOAD = 1 << 1,     /* it is the busiest node, and its zone has another one */
-    PLAN_EXCESS_REPLICAS = 1 << 2, /* it has many more replicas than another node of its zone */
+    PLAN_EXCESS_REPLICAS = 1 << 2, /* core/plan/usage.h may move replicas away from it */
     PLAN_EXCESS_SPARE = 1 << 3,    /* it can give leaderships to a node with the next flag */
     PLAN_EXCESS_ROOM = 1 << 4,     /* it leads far less than others */
 };

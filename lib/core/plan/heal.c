@@ -167,6 +167,12 @@ static bool choose_node(struct plan_round *h, const struct plan_group *g, const 
     return false;
 }
 
+void plan__count_move(struct plan_round *h, const struct plan_cargo *c, uint32_t to) {
+    h->changes++;
+    h->incoming[to]++;
+    plan_usage_add(h->usage, c, to);
+}
+
 bool plan__change_replica(struct plan_round *h, const struct plan_group *g,
                           const struct plan_member *leaving, uint32_t node) {
     struct plan_action *a = plan__add(h->out, PLAN_CHANGE_REPLICA);
@@ -176,9 +182,8 @@ bool plan__change_replica(struct plan_round *h, const struct plan_group *g,
     a->replica_id = leaving->replica_id;
     a->node_index = node;
     a->leader_node = g->leader_node;
-    h->changes++;
-    h->incoming[node]++;
-    h->replicas[node]++;
+    const struct plan_cargo cargo = plan__cargo(h->s, g, leaving->node_index);
+    plan__count_move(h, &cargo, node);
     return true;
 }
 
@@ -288,10 +293,8 @@ uint32_t plan__leaderless(const struct plan_snapshot *s) {
 static void count_changes(struct plan_round *h) {
     h->changes = h->s->rest.changing;
     h->out->waiting_count = h->needs = h->s->rest.waiting;
-    for (uint32_t i = 0; i < h->s->node_count; i++) {
-        h->replicas[i] = h->s->nodes[i].replica_count;
+    for (uint32_t i = 0; i < h->s->node_count; i++)
         h->incoming[i] = h->s->nodes[i].rest.incoming;
-    }
     for (uint32_t i = 0; i < h->s->group_count; i++) {
         const struct plan_group *g = &h->s->groups[i];
         h->out->unhealthy_count += !g->retired && !is_fully_replicated(g);
@@ -316,7 +319,9 @@ static void plan_record(struct plan_round *h, const struct plan_group *g) {
 }
 
 void plan_heal(const struct plan_snapshot *s, struct plan_out *out) {
-    struct plan_round h = {.s = s, .out = out, .three_zones = plan_has_three_zones(s)};
+    struct plan_usage usage;
+    struct plan_round h = {
+        .s = s, .out = out, .usage = &usage, .three_zones = plan_has_three_zones(s)};
     TC_ASSERT(s->node_count <= PLAN_NODES_MAX);
     for (uint32_t i = 0; i < s->table_count; i++)
         h.unsettled |= plan_has_unsettled(&s->tables[i]);
@@ -326,9 +331,13 @@ void plan_heal(const struct plan_snapshot *s, struct plan_out *out) {
     out->heal_halted = check_nodes(s);
     if (out->heal_halted)
         return;
+    plan_usage_init(&usage, s);
     plan__drop_finished_moves(&h);
     for (int type = NEED_REPLACE; type < NEED_NOTHING; type++)
         for (uint32_t i = 0; i < s->group_count; i++)
             plan_need(&h, &s->groups[i], (enum need_type)type);
     plan__rebalance(&h);
+    /* A node may stay unreachable, and a group blocked, for longer than a disk takes to fill. */
+    if (!h.evened && s->rest.waiting == 0)
+        plan__relieve_disks(&h);
 }

@@ -13,7 +13,7 @@
  *      replicas within their zones, one at a time. Balancing never gives leadership to a node that
  *      has just started. It also skips any node with a broken link to another node, because one-way
  *      packet loss is no reason for an election.
- *   7. Even out the number of replicas within each zone, so that new nodes fill up.
+ *   7. Even out disk usage and weight within each zone (core/plan/usage.h).
  *
  * Rules, each covered by a test:
  * - A group changes one member at a time. No change starts while another change or a snapshot

@@ -57,25 +57,40 @@ bool plan__fits(const struct plan_round *h, const struct plan_group *g,
            !plan__shares_failure_domain(h, g, leaving, node);
 }
 
-/* Lower is better: prefer an unshared zone, then the departing member's zone, then fewer
- * replicas. */
-static uint64_t score_node(const struct plan_round *h, const struct plan_group *g,
-                           const struct plan_member *leaving, uint32_t node) {
-    uint64_t apart = shares_zone(h->s, g, leaving, node);
-    uint64_t away = !tc_slice_eq(leaving->zone, h->s->nodes[node].zone);
-    return apart << 40 | away << 39 | (uint64_t)(h->replicas[node] & 0x7fffffff);
+struct plan_cargo plan__cargo(const struct plan_snapshot *s, const struct plan_group *g,
+                              uint32_t node) {
+    const struct plan_replica *own = plan__replica(s, g->group_id, node);
+    const struct plan_replica *r = own ? own : plan__replica(s, g->group_id, g->leader_node);
+    return (struct plan_cargo){node, r ? r->bytes : 0, r ? r->provisioned : 0, g->load};
 }
 
+/* Lower is better: prefer an unshared zone, then a disk with room, then the departing member's
+ * zone. */
+static unsigned rank_node(const struct plan_round *h, const struct plan_group *g,
+                          const struct plan_member *leaving, const struct plan_cargo *c,
+                          uint32_t node) {
+    return 4u * shares_zone(h->s, g, leaving, node) + 2u * plan_usage_overfills(h->usage, c, node) +
+           !tc_slice_eq(leaving->zone, h->s->nodes[node].zone);
+}
+
+/* Nodes of equal rank receive replicas in proportion to their free space. */
 bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
                      const struct plan_member *leaving, bool paced, uint32_t *ret_node) {
-    uint64_t best = UINT64_MAX;
+    const struct plan_cargo cargo = plan__cargo(h->s, g, PLAN_NODE_NONE);
+    uint32_t best_rank = UINT32_MAX;
+    double best_cost = 0;
     for (uint32_t i = 0; i < h->s->node_count; i++) {
-        if (paced && h->incoming[i] >= h->s->pace.changes_per_node_max)
+        if ((paced && h->incoming[i] >= h->s->pace.changes_per_node_max) ||
+            !plan__fits(h, g, leaving, i))
             continue;
-        if (!plan__fits(h, g, leaving, i) || score_node(h, g, leaving, i) >= best)
+        const unsigned rank = rank_node(h, g, leaving, &cargo, i);
+        const double cost =
+            h->usage->nodes[i].weight.high / ((double)h->s->nodes[i].free_bytes + 1);
+        if (rank > best_rank || (rank == best_rank && cost >= best_cost))
             continue;
-        best = score_node(h, g, leaving, i);
+        best_rank = rank;
+        best_cost = cost;
         *ret_node = i;
     }
-    return best != UINT64_MAX;
+    return best_rank != UINT32_MAX;
 }

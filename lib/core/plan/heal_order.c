@@ -14,6 +14,8 @@ static bool order_is_over(const struct plan_round *h, const struct plan_order *o
     const struct plan_member *from = plan__member_on(g, o->from), *to = plan__member_on(g, o->to);
     if (from == NULL)
         return to == NULL || !to->log;
+    if (o->optional && !plan__accepts_replicas(s, o->to))
+        return true;
     return to != NULL || plan__shares_failure_domain(h, g, from, o->to);
 }
 
@@ -37,8 +39,10 @@ const struct plan_member *plan__requested_move(const struct plan_round *h,
         if (from == NULL || o->to == PLAN_NODE_NONE || plan__member_on(g, o->to))
             continue;
         if (!plan__fits(h, g, from, o->to)) {
-            plan__block(
-                h, g, "the requested move is waiting: its target is unreachable, draining or full");
+            if (!o->optional)
+                plan__block(
+                    h, g,
+                    "the requested move is waiting: its target is unreachable, draining or full");
             continue;
         }
         *ret_to = o->to;

@@ -4,16 +4,18 @@
 
 #include "core/plan/balance.h"
 #include "core/plan/heal.h"
+#include "core/plan/usage.h"
 
 struct plan_round {
     const struct plan_snapshot *s;
     struct plan_out *out;
     uint32_t changes;                  /* in progress or planned in this round */
     uint32_t incoming[PLAN_NODES_MAX]; /* those changes, per receiving node */
-    uint32_t replicas[PLAN_NODES_MAX]; /* replicas per node, including planned ones */
+    struct plan_usage *usage;          /* includes the planned changes */
     uint32_t needs;                    /* groups that need a change */
     bool unsettled;                    /* a table is being created or deleted */
     bool three_zones;                  /* plan_has_three_zones */
+    bool evened;                       /* plan__even_replicas has run */
 };
 
 static inline bool plan__is_reachable(const struct plan_member *m) {
@@ -45,8 +47,19 @@ void plan__rebalance(struct plan_round *h);
 /* Move one replica from the busiest node to a less busy one if that helps. Call only when no other
  * change is in progress. */
 void plan__spread_replicas(struct plan_round *h);
-/* Move replicas from the nodes that have the most to those of the same zone with the fewest. */
+/* Return the busiest node if it is overloaded, or PLAN_NODE_NONE. */
+uint32_t plan__overloaded_node(const struct plan_snapshot *s);
+/* Move replicas for any plan_reason. */
 void plan__even_replicas(struct plan_round *h);
+/* Move replicas only off disks that are filling up. */
+void plan__relieve_disks(struct plan_round *h);
+/* Describe the group's replica on the node, which may be unreachable or PLAN_NODE_NONE. */
+struct plan_cargo plan__cargo(const struct plan_snapshot *s, const struct plan_group *g,
+                              uint32_t node);
+/* Count a move against the limits on concurrent changes, and in h->usage. */
+void plan__count_move(struct plan_round *h, const struct plan_cargo *c, uint32_t to);
+/* Return true if the group is healthy, and nothing else is happening to it. */
+bool plan__is_at_rest(const struct plan_round *h, const struct plan_group *g);
 /* Each of these adds its flag to the nodes that its balancer would relieve. */
 void plan__find_load_excess(const struct plan_snapshot *s, uint8_t *flags);
 void plan__find_replica_excess(const struct plan_snapshot *s, uint8_t *flags);

@@ -12,11 +12,9 @@
 #include "base/mutant.h"
 
 enum {
-    BUSIER = 20,        /* minimum percentage by which it exceeds the average */
-    LEADS = 3,          /* a leader's cost relative to a follower's */
-    SPLITS = 800,       /* a group with this load, in permille, is split instead */
-    STOOD_MS = 600000,  /* minimum time that a replica has been on its node */
-    GAIN_PERMILLE = 20, /* minimum utilization that a move must shift */
+    LEADS = 3,         /* a leader's cost relative to a follower's */
+    SPLITS = 800,      /* a group with this load, in permille, is split instead */
+    STOOD_MS = 600000, /* minimum time that a replica has been on its node */
 };
 
 uint64_t plan_replica_weight(uint32_t load, bool leader) {
@@ -27,8 +25,7 @@ static uint64_t replica_weight(const struct plan_group *g, const struct plan_mem
     return plan_replica_weight(g->load, m->replica_id == g->leader_replica_id);
 }
 
-/* Return the busiest node if it is overloaded, or PLAN_NODE_NONE. */
-static uint32_t busiest_node(const struct plan_snapshot *s) {
+uint32_t plan__overloaded_node(const struct plan_snapshot *s) {
     uint32_t best = PLAN_NODE_NONE, sum = 0, count = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
         const struct plan_node *n = &s->nodes[i];
@@ -41,13 +38,14 @@ static uint32_t busiest_node(const struct plan_snapshot *s) {
     }
     if (best == PLAN_NODE_NONE || TC_MUTANT("replica-move-no-hysteresis"))
         return best;
-    bool needs_help = s->nodes[best].busy >= PLAN_BUSY &&
-                      (uint64_t)s->nodes[best].busy * count * 100 > (uint64_t)sum * (100 + BUSIER);
+    bool needs_help =
+        s->nodes[best].busy >= PLAN_BUSY &&
+        (uint64_t)s->nodes[best].busy * count * 100 > (uint64_t)sum * (100 + PLAN_BUSIER);
     return needs_help ? best : PLAN_NODE_NONE;
 }
 
 void plan__find_load_excess(const struct plan_snapshot *s, uint8_t *flags) {
-    uint32_t from = busiest_node(s);
+    uint32_t from = plan__overloaded_node(s);
     for (uint32_t i = 0; from != PLAN_NODE_NONE && i < s->node_count; i++)
         if (i != from && tc_slice_eq(s->nodes[i].zone, s->nodes[from].zone))
             flags[from] |= PLAN_EXCESS_LOAD;
@@ -69,6 +67,7 @@ struct move {
 static void consider_move(const struct plan_round *h, const struct plan_group *g,
                           const struct plan_member *m, uint64_t part, struct move *best) {
     const struct plan_snapshot *s = h->s;
+    const struct plan_cargo cargo = plan__cargo(s, g, m->node_index);
     uint64_t from = s->nodes[m->node_index].busy;
     for (uint32_t to = 0; to < s->node_count; to++) {
         const struct plan_node *n = &s->nodes[to];
@@ -76,7 +75,7 @@ static void consider_move(const struct plan_round *h, const struct plan_group *g
         uint64_t busier = there > here ? there : here;
         if (!tc_slice_eq(n->zone, m->zone) || n->leads_not || busier >= best->busier ||
             (busier + part / 2 > from && !TC_MUTANT("replica-move-no-hysteresis")) ||
-            !plan__fits(h, g, m, to))
+            !plan__fits(h, g, m, to) || plan_usage_overfills(h->usage, &cargo, to))
             continue;
         *best = (struct move){g, m, to, busier};
     }
@@ -84,13 +83,9 @@ static void consider_move(const struct plan_round *h, const struct plan_group *g
 
 void plan__spread_replicas(struct plan_round *h) {
     const struct plan_snapshot *s = h->s;
-    uint32_t from = busiest_node(s);
-    uint64_t total = from == PLAN_NODE_NONE ? 0 : s->nodes[from].rest.replica_weight;
+    uint32_t from = plan__overloaded_node(s);
+    uint64_t total = from == PLAN_NODE_NONE ? 0 : h->usage->nodes[from].work;
     struct move best = {.busier = UINT64_MAX};
-    for (uint32_t i = 0; from != PLAN_NODE_NONE && i < s->group_count; i++) {
-        const struct plan_member *m = plan__member_on(&s->groups[i], from);
-        total += m ? replica_weight(&s->groups[i], m) : 0;
-    }
     for (uint32_t i = 0; total > 0 && i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
         const struct plan_member *m = plan__member_on(g, from);
@@ -98,7 +93,7 @@ void plan__spread_replicas(struct plan_round *h) {
             !plan__is_settled(s, g, from))
             continue;
         uint64_t part = s->nodes[from].busy * replica_weight(g, m) / total;
-        if (part >= GAIN_PERMILLE)
+        if (part >= PLAN_RELIEF_MIN && plan__is_at_rest(h, g))
             consider_move(h, g, m, part, &best);
     }
     if (best.group)

@@ -1,6 +1,8 @@
 #include "core/plan/place.h"
 
+#include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
+#include "core/plan/usage.h"
 
 void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id) {
     p->s = s;
@@ -28,17 +30,32 @@ static unsigned rank_of(const struct plan_node *n) {
     return n->draining ? 2 + unavailable : unavailable;
 }
 
+static bool is_filling(const struct plan_node *n) {
+    return plan_disk_used(n) >= PLAN_FILLING;
+}
+
+/* Return the node's weight relative to its spare space and time. A cost that rises with each
+ * replica keeps a burst of new tables, which use neither yet, from all going to one node. A disk of
+ * unknown size counts as half full. */
+static uint64_t cost_of(const struct plan_node *n) {
+    const uint64_t used_percent = n->disk_bytes ? (uint64_t)plan_disk_used(n) / 10 : 50;
+    const uint64_t weight = (uint64_t)plan_weight(n->replica_count + 1, n->holdings.provisioned);
+    return weight * (n->busy > PLAN_BUSY ? n->busy : PLAN_BUSY) / (101 - used_percent);
+}
+
 /* Two concurrent planners must bootstrap the same groups, whichever other nodes they have
  * discovered and in whatever order. Ties are therefore broken by seed status and store UUID, not by
- * position in the list. */
+ * position in the list, and measurements count only after the bootstrap. */
 static bool goes_before(const struct plan_placer *p, uint32_t node, uint32_t other) {
     const struct plan_node *a = &p->s->nodes[node], *b = &p->s->nodes[other];
     if (rank_of(a) != rank_of(b))
         return rank_of(a) < rank_of(b);
+    if (p->s->tables_read && is_filling(a) != is_filling(b))
+        return is_filling(b);
     if (p->held[node] != p->held[other])
         return p->held[node] < p->held[other];
-    if (a->replica_count != b->replica_count)
-        return a->replica_count < b->replica_count;
+    if (p->s->tables_read && cost_of(a) != cost_of(b))
+        return cost_of(a) < cost_of(b);
     if (a->seed != b->seed)
         return a->seed;
     return tc_slice_cmp(a->store, b->store) < 0;

@@ -1,8 +1,9 @@
 /* plan_placer: chooses the nodes for the new groups of one table or global index.
  *
- * A group's replicas go to three zones. In each, the placer prefers the node with the fewest
- * replicas of this table, so that the table's load is spread even if one node is nearly empty.
- * Among those it prefers the node with the fewest replicas overall. A node that is unreachable,
+ * A group's replicas go to three zones. In each, the placer avoids disks that are filling up, and
+ * prefers the node with the fewest replicas of this table, so that the table's load is spread even
+ * if one node is nearly empty. Among those it prefers the node with the least weight
+ * (core/plan/usage.h) relative to its spare space and time. A node that is unreachable,
  * full or draining is chosen only as the last member, and only if just two zones have a usable
  * node. If it is unreachable or full, the group starts without that replica, and its leader
  * replaces it like a lost one. A draining node keeps the replica until another node can take it.

@@ -61,6 +61,14 @@ struct plan_node_rest {
     uint32_t incoming;       /* replicas that it is receiving */
 };
 
+/* Sums over all replicas of one node, whether or not the snapshot has their groups. */
+struct plan_holdings {
+    uint64_t provisioned;    /* as in plan_replica */
+    uint64_t arriving_bytes; /* of the replicas that have not received their copy yet */
+    uint64_t leaving_bytes;  /* of the replicas that may be deleted soon */
+    uint64_t leaving_weight; /* their plan_weight */
+};
+
 /* The groups that a snapshot leaves out. */
 struct plan_rest {
     uint32_t groups;    /* those with a replica on a reachable node */
@@ -84,8 +92,12 @@ struct plan_node {
     bool bad_disk;  /* its disk is slow or has had write errors */
     bool creates_replicas; /* which it does not report yet */
     uint32_t replica_count;
-    uint64_t uptime_ms; /* of its process; 0 if not reported */
-    uint32_t busy;      /* utilization over the last minute, in permille */
+    uint64_t uptime_ms;  /* of its process; 0 if not reported */
+    uint32_t busy;       /* utilization over the last minute, in permille */
+    uint64_t disk_bytes; /* the size of its file system; 0 if not reported */
+    uint64_t free_bytes;
+    uint64_t disk_id; /* equal for stores that share a file system; 0: unknown */
+    struct plan_holdings holdings;
     struct plan_node_rest rest;
 };
 
@@ -98,6 +110,9 @@ struct plan_replica {
     struct tc_slice start;    /* the first key in its range */
     uint64_t parent_group_id; /* the group that it was split or merged from; 0: none */
     uint64_t right_group_id;  /* the second parent of a merged group */
+    uint64_t bytes; /* the space that it takes, or that a copy would take if that is more */
+    uint32_t
+        provisioned; /* its part of the table's throughput, in permille of a partition's limit */
     bool leader;
     bool cannot_vote; /* it has lost its promises for good, by a rollback or by damage */
     bool has_entries; /* its log has had an entry, or damage may hide one */
@@ -235,7 +250,8 @@ struct plan_order {
     uint64_t group_id;
     uint32_t from; /* node indexes; PLAN_NODE_NONE if there is no such node */
     uint32_t to;
-    bool recent; /* it may name a new node that autoadmin has not discovered yet */
+    bool recent;   /* it may name a new node that autoadmin has not discovered yet */
+    bool optional; /* balancing has requested it, so it is dropped rather than kept waiting */
 };
 
 /* Limits on concurrent membership changes. */
@@ -320,6 +336,7 @@ enum plan_action_type {
     PLAN_UNPLACE, /* a CREATING table is on lost stores: drop its groups but keep its record */
     PLAN_UNPLACE_INDEX, /* the same for a CREATING index of an active table */
     PLAN_PLACE_MORE,    /* record the next batch of partitions of the table or index table_id */
+    PLAN_ORDER_MOVE,    /* request an optional move of group_id from leader_node to node_index */
 };
 
 struct plan_action {

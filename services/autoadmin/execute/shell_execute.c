@@ -26,6 +26,7 @@ const char *shell_action_name(enum plan_action_type type) {
         [PLAN_HEAL_REPLICA] = "heal_replica",
         [PLAN_TRANSFER] = "transfer",
         [PLAN_RECORD_MEMBERS] = "record_members",
+        [PLAN_ORDER_MOVE] = "order_move",
         [PLAN_DROP_ORDER] = "drop_order",
         [PLAN_FORGET_DROPPED] = "forget_dropped",
         [PLAN_PLACE_INDEX] = "place_index",
@@ -137,6 +138,9 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v,
         return shell_transfer(system, a);
     case PLAN_RECORD_MEMBERS:
         return shell_record_members(system, v, a);
+    case PLAN_ORDER_MOVE:
+        return shell_request_move(system, v, a->group_id, a->leader_node, a->node_index,
+                                  /* asked_ms= */ 0);
     case PLAN_DROP_ORDER:
         return shell_drop_order(system, v, a);
     case PLAN_BACKFILL:

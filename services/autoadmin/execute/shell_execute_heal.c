@@ -51,6 +51,18 @@ tc_err shell_record_members(struct catalog *system, const struct shell_view *v,
                               &p.base);
 }
 
+tc_err shell_request_move(struct catalog *system, const struct shell_view *v, uint64_t group_id,
+                          uint32_t from, uint32_t to, uint64_t asked_ms) {
+    Tercet__Pb__MoveOrder order = TERCET__PB__MOVE_ORDER__INIT;
+    char name[MODEL_NAME_BYTES];
+    order.group_id = group_id;
+    order.from = v->reports[from]->node;
+    order.to = v->reports[to]->node;
+    order.asked_ms = asked_ms;
+    return shell_write_record(system, SYSTEM_KIND_MOVE, model_id_name(group_id, name), 1, 0,
+                              &order.base);
+}
+
 tc_err shell_drop_order(struct catalog *system, const struct shell_view *v,
                         const struct plan_action *a) {
     const struct system_record *r = &v->order_records.at[a->order_index];

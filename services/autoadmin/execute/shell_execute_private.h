@@ -70,6 +70,11 @@ TC_MUST_USE tc_err shell_heal_replica(struct catalog *system, const struct plan_
 TC_MUST_USE tc_err shell_transfer(struct catalog *system, const struct plan_action *a);
 TC_MUST_USE tc_err shell_record_members(struct catalog *system, const struct shell_view *v,
                                         const struct plan_action *a);
+/* Write a request for a move between two reachable nodes. If asked_ms is 0, the move is optional
+ * (plan_order). */
+TC_MUST_USE tc_err shell_request_move(struct catalog *system, const struct shell_view *v,
+                                      uint64_t group_id, uint32_t from, uint32_t to,
+                                      uint64_t asked_ms);
 TC_MUST_USE tc_err shell_drop_order(struct catalog *system, const struct shell_view *v,
                                     const struct plan_action *a);
 

@@ -19,6 +19,7 @@
 #include "base/map.h"
 #include "core/plan/close.h"
 #include "core/plan/plan.h"
+#include "core/plan/usage.h"
 #include "engine/system/census.h"
 #include "engine/system/system.h"
 
@@ -79,7 +80,8 @@ struct model_owner {
     uint64_t table_id;
     struct model_table *table; /* NULL if no record has the id */
     uint32_t first_group;
-    struct tc_list link; /* in model.strays, or alone */
+    uint32_t provisioned; /* for each group, as in plan_replica */
+    struct tc_list link;  /* in model.strays, or alone */
 };
 
 /* What reshape/shell_shards.h has learned about a table's stream since its record last changed. */
@@ -119,6 +121,7 @@ struct model_node {
     bool draining;
     bool forgotten; /* its replicas must be removed before its census is applied */
     struct plan_node_rest totals;
+    struct plan_holdings holdings;
 };
 
 /* Byte strings that many placement records have in common. */
@@ -170,7 +173,8 @@ struct model {
         bool running;
         bool counting;
     } pass;
-    uint32_t balance_at; /* where the search for groups to balance continues */
+    uint32_t balance_at; /* where the search for groups to balance by load continues */
+    uint32_t move_at[PLAN_FOR_NOTHING]; /* the same for each plan_reason */
 };
 
 void model_init(struct model *m);
@@ -218,6 +222,8 @@ void model_settle(struct model *m, const struct plan_snapshot *s, uint64_t parti
 struct model_group *model_group(const struct model *m, uint64_t group_id);
 /* Return the table that has this id or has a global index with it, or NULL. */
 struct model_table *model_table(const struct model *m, uint64_t table_id);
+/* Return plan_replica.provisioned for the groups with this table id. */
+uint32_t model_provisioned(const struct model *m, uint64_t table_id);
 
 static inline const struct model_replica *model_replicas(const struct model_group *g) {
     return g->replica_count > PLAN_REPLICAS_PER_GROUP ? g->replicas.many : g->replicas.few;

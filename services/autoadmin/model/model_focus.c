@@ -5,11 +5,13 @@
 #include "base/sort.h"
 #include "core/plan/balance.h"
 #include "core/plan/heal.h"
+#include "core/plan/usage.h"
 #include "model_private.h"
 
 enum {
     TROUBLED_MAX = PLAN_ACTIONS_MAX,
     SEARCH_MAX = 65536,      /* groups that one round searches for suitable ones */
+    TRIALS_MAX = 1024,       /* replicas for which one round searches a zone for a target */
     CANDIDATES_MIN = 64,     /* for a choice among leaderships, or among a busy node's replicas */
     PASS_SAVED_S = 4,        /* the pass saves up its rate for at most this long */
     PASSES_AFTER_CHANGE = 2, /* the gauges of a deleted table survive one pass */
@@ -179,7 +181,7 @@ static unsigned relief_by(const struct model *m, const struct model_group *g,
     for (uint32_t i = 0; i < g->replica_count; i++) {
         if (&r[i] == leader)
             continue;
-        relief |= excess[r[i].node] & (PLAN_EXCESS_LOAD | PLAN_EXCESS_REPLICAS);
+        relief |= excess[r[i].node] & PLAN_EXCESS_LOAD;
         bool fills =
             (excess[leader->node] & PLAN_EXCESS_SPARE) && (excess[r[i].node] & PLAN_EXCESS_ROOM);
         if ((fills || (excess[leader->node] & PLAN_EXCESS_LEADERS)) &&
@@ -191,24 +193,73 @@ static unsigned relief_by(const struct model *m, const struct model_group *g,
     return relief;
 }
 
+static void take_for_load(struct model *m, const uint8_t *excess, struct model_focus *f) {
+    uint32_t share = m->totals.groups / PLAN_TRANSFERS_SHARE;
+    uint64_t wanted =
+        m->totals.changing > share ? 0 : min_u64(CANDIDATES_MIN + 2 * share, PLAN_ACTIONS_MAX);
+    for (uint32_t n = 0; n < m->group_end && n < SEARCH_MAX && wanted > 0; n++) {
+        m->balance_at = (m->balance_at + 1) % m->group_end;
+        if (relief_by(m, &m->groups[m->balance_at], excess) == 0)
+            continue;
+        add_group(m, f, &m->groups[m->balance_at]);
+        wanted--;
+    }
+}
+
+/* Return true if a replica on one of the `sources` has a reason to move. The planner's own rule
+ * decides, so that an imbalance that no move can reduce costs few reports. */
+static bool could_move(const struct model *m, const struct model_group *g,
+                       const struct plan_usage *usage, const bool *sources, uint32_t *trials) {
+    const struct model_replica *r = model_replicas(g), *leader = model__leader(m, g);
+    if (leader == NULL || (leader->state.flags & (CENSUS_RETIRED | CENSUS_CHANGING)))
+        return false;
+    for (uint32_t i = 0; i < g->replica_count; i++) {
+        if (!sources[r[i].node])
+            continue;
+        const struct plan_cargo cargo = {r[i].node, model__bytes(leader),
+                                         model_provisioned(m, g->table_id),
+                                         (uint32_t)leader->state.load * CENSUS_LOAD_STEP};
+        ++*trials;
+        if (plan_usage_best_reason(usage, &cargo) != PLAN_FOR_NOTHING)
+            return true;
+    }
+    return false;
+}
+
+/* Take up to `wanted` groups from the nodes whose most urgent reason is this one. */
+static void take_for_reason(struct model *m, const struct plan_usage *usage,
+                            enum plan_reason reason, uint32_t wanted, struct model_focus *f) {
+    bool sources[PLAN_NODES_MAX], any = false;
+    uint32_t *at = &m->move_at[reason], trials = 0;
+    for (uint32_t i = 0; i < m->node_count; i++) {
+        sources[i] = plan_usage_excess(usage, i) == reason;
+        any = any || sources[i];
+    }
+    const uint64_t end = any ? min_u64(m->group_end, SEARCH_MAX) : 0;
+    for (uint32_t n = 0; n < end && wanted > 0 && trials < TRIALS_MAX; n++) {
+        *at = (*at + 1) % m->group_end;
+        if (!could_move(m, &m->groups[*at], usage, sources, &trials))
+            continue;
+        add_group(m, f, &m->groups[*at]);
+        wanted--;
+    }
+}
+
 /* Take a few times as many candidates as the planner can use in one round. */
 static void take_candidates(struct model *m, const struct plan_snapshot *s, struct model_focus *f) {
     uint8_t excess[PLAN_NODES_MAX];
-    uint32_t share = m->totals.groups / PLAN_TRANSFERS_SHARE, changing = m->totals.changing;
-    if (m->totals.waiting > 0 || !plan_find_excess(s, excess))
+    struct plan_usage usage;
+    if (m->totals.waiting > 0)
         return;
-    uint64_t loads = changing > share ? 0 : min_u64(CANDIDATES_MIN + 2 * share, PLAN_ACTIONS_MAX);
-    uint64_t moves = changing < s->pace.changes_max ? 2 * (s->pace.changes_max - changing) : 0;
-    for (uint32_t n = 0; n < m->group_end && n < SEARCH_MAX && loads + moves > 0; n++) {
-        m->balance_at = (m->balance_at + 1) % m->group_end;
-        unsigned relief = relief_by(m, &m->groups[m->balance_at], excess);
-        bool for_load = loads > 0 && (relief & (PLAN_EXCESS_LEADERS | PLAN_EXCESS_LOAD));
-        bool for_move = moves > 0 && (relief & PLAN_EXCESS_REPLICAS);
-        loads -= for_load;
-        moves -= for_move;
-        if (for_load || for_move)
-            add_group(m, f, &m->groups[m->balance_at]);
-    }
+    const bool balancing = plan_find_excess(s, excess);
+    if (balancing)
+        take_for_load(m, excess, f);
+    if (m->totals.changing >= s->pace.changes_max)
+        return;
+    plan_usage_init(&usage, s);
+    const enum plan_reason last = balancing ? PLAN_FOR_WEIGHT : PLAN_FOR_FILLING;
+    for (enum plan_reason reason = PLAN_FOR_FILLING; reason <= last; reason++)
+        take_for_reason(m, &usage, reason, 2 * (s->pace.changes_max - m->totals.changing), f);
 }
 
 /* ---- the round */
@@ -221,6 +272,11 @@ static int by_group_id(const void *a, const void *b) {
 static void copy_totals(const struct model *m, struct plan_node *nodes) {
     for (uint32_t i = 0; i < m->node_count; i++)
         nodes[i].rest = m->nodes[i].totals;
+}
+
+static void copy_holdings(const struct model *m, struct plan_node *nodes) {
+    for (uint32_t i = 0; i < m->node_count; i++)
+        nodes[i].holdings = m->nodes[i].holdings;
 }
 
 void model_focus_begin(struct model *m, const struct model_focus_request *q,
@@ -246,6 +302,7 @@ void model_focus_begin(struct model *m, const struct model_focus_request *q,
         step_pass(m, q, f);
     }
     copy_totals(m, nodes);
+    copy_holdings(m, nodes);
     if (q->survey || q->balance)
         take_candidates(m, s, f);
     tc_sort((void *)f->groups, f->group_count, sizeof(void *), by_group_id);
@@ -253,6 +310,7 @@ void model_focus_begin(struct model *m, const struct model_focus_request *q,
 
 void model_focus_rest(struct model *m, const struct model_focus *f, struct plan_node *nodes,
                       struct plan_rest *ret_rest) {
+    copy_holdings(m, nodes);
     for (size_t i = 0; i < f->group_count; i++)
         model__account(m, f->groups[i], -1);
     copy_totals(m, nodes);

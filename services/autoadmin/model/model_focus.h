@@ -45,8 +45,8 @@ struct model_focus {
 };
 
 /* Choose the focus. `s` must have the nodes, pace, move requests and dropped ids. Its nodes are
- * `nodes`, whose `rest` fields this overwrites. The model must be settled, and must not be updated
- * before model_focus_end. */
+ * `nodes`, whose `rest` and `holdings` this overwrites. The model must be settled, and must not be
+ * updated before model_focus_end. */
 void model_focus_begin(struct model *m, const struct model_focus_request *q,
                        const struct plan_snapshot *s, struct plan_node *nodes,
                        struct model_focus *f);

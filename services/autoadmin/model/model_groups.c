@@ -74,8 +74,10 @@ static void leave_owner(struct model *m, const struct model_group *g) {
 void model__set_table_id(struct model *m, struct model_group *g, uint64_t table_id) {
     if (g->table_id == table_id)
         return;
+    model__account_holdings(m, g, -1);
     leave_owner(m, g);
     join_owner(m, g, table_id);
+    model__account_holdings(m, g, 1);
 }
 
 /* ---- by group id */

@@ -27,6 +27,7 @@ void model__account(struct model *m, const struct model_group *g, int sign) {
     const struct model_replica *r = model_replicas(g), *leader = model__leader(m, g);
     unsigned flags = flags_of(m, g);
     uint32_t one = (uint32_t)sign;
+    model__account_holdings(m, g, sign);
     m->totals.groups += flags ? one : 0;
     m->totals.unhealthy += flags && (leader == NULL || (flags & CENSUS_DEGRADED)) ? one : 0;
     m->totals.changing += flags & CENSUS_CHANGING ? one : 0;
@@ -112,8 +113,10 @@ static void check_all_groups(struct model *m) {
     m->stirred = true;
     m->totals = (struct plan_rest){0};
     m->crowded_count = 0;
-    for (uint32_t i = 0; i < m->node_count; i++)
+    for (uint32_t i = 0; i < m->node_count; i++) {
         m->nodes[i].totals = (struct plan_node_rest){0};
+        m->nodes[i].holdings = (struct plan_holdings){0};
+    }
     for (uint32_t i = 0; i < m->group_end; i++) {
         model__account(m, &m->groups[i], 1);
         queue_needs(m, &m->groups[i]);

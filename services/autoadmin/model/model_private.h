@@ -37,6 +37,14 @@ bool model__is_troubled(const struct model *m, const struct model_group *g);
 /* Return true if the group may need something that is planned for its whole table. */
 bool model__needs_table(const struct model *m, const struct model_group *g);
 
+/* ---- model_holdings.c */
+/* Return an upper bound on the size of the group's items. */
+uint64_t model__bytes(const struct model_replica *leader);
+/* The part of model__account that concerns the nodes' holdings, and depends on the table id. */
+void model__account_holdings(struct model *m, const struct model_group *g, int sign);
+/* This visits the groups with the id only if the value changes. */
+void model__set_provisioned(struct model *m, uint64_t table_id, uint32_t provisioned);
+
 /* ---- model_placement.c */
 TC_MUST_USE tc_err model__put_placement(struct model *m, const struct system_record *r);
 void model__delete_placement(struct model *m, struct model_group *g);

@@ -1,6 +1,7 @@
 /* The tables, and the queues in which they wait to be examined. */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "model_private.h"
 #include "proto/table.pb-c.h"
 
@@ -40,11 +41,22 @@ static void release_ids(struct model *m, struct model_table *t) {
     t->id_count = 0;
 }
 
-static void claim_id(struct model *m, struct model_table *t, uint64_t table_id) {
+/* A table that is still being split for its throughput has more than its partitions can serve. */
+static uint32_t provisioned_per_group(const Tercet__Pb__TableDescriptor *d, uint64_t rcu,
+                                      uint64_t wcu, size_t group_count) {
+    if (d->billing == TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND || group_count == 0)
+        return 0;
+    uint64_t permille = rcu * 1000 / PLAN_RCU_PER_PARTITION + wcu * 1000 / PLAN_WCU_PER_PARTITION;
+    return (uint32_t)min_u64(permille / group_count, 1000);
+}
+
+static void claim_id(struct model *m, struct model_table *t, uint64_t table_id,
+                     uint32_t provisioned) {
     if (table_id == 0)
         return;
     t->ids[t->id_count++] = table_id;
     model__set_owner(m, table_id, t);
+    model__set_provisioned(m, table_id, provisioned);
 }
 
 static bool is_enabling(const Tercet__Pb__TableDescriptor *d) {
@@ -89,10 +101,11 @@ static void describe_table(struct model *m, struct model_table *t,
     t->enabling = is_enabling(d);
     forget_shards(&t->shards);
     t->pending = d->status != ACTIVE || t->enabling || d->partitions_wanted > d->n_group_ids;
-    claim_id(m, t, d->table_id);
+    claim_id(m, t, d->table_id, provisioned_per_group(d, d->rcu, d->wcu, d->n_group_ids));
     for (size_t i = 0; i < d->n_indexes; i++) {
-        claim_id(m, t, d->indexes[i]->table_id);
-        t->pending = t->pending || d->indexes[i]->status != ACTIVE;
+        const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
+        claim_id(m, t, x->table_id, provisioned_per_group(d, x->rcu, x->wcu, x->n_group_ids));
+        t->pending = t->pending || x->status != ACTIVE;
     }
 }
 

@@ -1,5 +1,6 @@
 #include "shell_groups.h"
 
+#include "base/minmax.h"
 #include "base/sort.h"
 #include "core/heat/heat.h"
 #include "engine/store/state_text.h"
@@ -72,6 +73,7 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .start = proto_slice(p->start),
         .parent_group_id = r->parent_group_id,
         .right_group_id = r->right_group_id,
+        .bytes = max_u64(r->disk_bytes, r->item_bytes),
         .leader = r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER,
         .cannot_vote =
             strstr(r->state, STORE_ROLLED_BACK_TEXT) || strstr(r->state, STORE_LOST_TEXT),
@@ -100,6 +102,7 @@ static void add_replicas(struct shell_view *v, const struct reports *all,
     for (size_t i = 0; i < all->count; i++) {
         v->infos[i] = all->at[i].info;
         replicas[i] = replica_of(all->at[i].node, v->infos[i], limits);
+        replicas[i].provisioned = model_provisioned(v->model, replicas[i].table_id);
         replicas[i].partial = !has_mark(v, v->infos[i], MODEL_WHOLE);
     }
     v->snapshot.replicas = replicas;

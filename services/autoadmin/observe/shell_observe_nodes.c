@@ -68,6 +68,9 @@ static struct plan_node node_of(const struct shell_view *v, const Tercet__Pb__No
                               .bad_disk = r->disk_slow || r->disk_drain[0],
                               .leads_not = r->disk_fill > 1 || r->disk_slow,
                               .creates_replicas = r->creates_replicas,
+                              .disk_bytes = r->disk_size_bytes,
+                              .free_bytes = r->disk_free_bytes,
+                              .disk_id = r->disk_id,
                               .uptime_ms = r->uptime_ms,
                               .busy = r->busy_permille};
 }

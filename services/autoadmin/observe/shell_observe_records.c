@@ -157,8 +157,9 @@ void shell_view_add_orders(struct shell_view *v) {
         orders[i] = (struct plan_order){.from = PLAN_NODE_NONE, .to = PLAN_NODE_NONE};
         if (o == NULL)
             continue;
-        orders[i] = (struct plan_order){o->group_id, shell_view_node(v, o->from),
-                                        shell_view_node(v, o->to), is_recent(o->asked_ms)};
+        orders[i] =
+            (struct plan_order){o->group_id, shell_view_node(v, o->from), shell_view_node(v, o->to),
+                                is_recent(o->asked_ms), o->asked_ms == 0};
         tercet__pb__move_order__free_unpacked(o, NULL);
     }
     v->snapshot.orders = orders;

@@ -3,7 +3,6 @@
 #include "../execute/shell_execute_private.h"
 #include "../observe/shell_groups.h"
 #include "base/assert.h"
-#include "cluster/catalog/reshape.h"
 #include "env/posix/posix.h"
 #include "proto/methods.h"
 #include "shell_orders_private.h"
@@ -66,18 +65,6 @@ static const struct plan_member *pick_member(const struct shell_view *v, const s
     return NULL;
 }
 
-static tc_err request_move(struct catalog *c, const struct shell_view *v, uint64_t group_id,
-                           const struct plan_member *m, uint32_t to) {
-    Tercet__Pb__MoveOrder order = TERCET__PB__MOVE_ORDER__INIT;
-    char name[24];
-    order.group_id = group_id;
-    order.from = (char *)(uintptr_t)v->reports[m->node_index]->node;
-    order.to = (char *)(uintptr_t)v->reports[to]->node;
-    order.asked_ms = posix_wall_ms();
-    catalog_reshape_record_name(group_id, name);
-    return shell_write_record(c, SYSTEM_KIND_MOVE, tc_slice_str(name), 1, 0, &order.base);
-}
-
 tc_err shell_order_move(const struct shell_order *o, struct catalog *c, const struct shell_view *v,
                         uint32_t index) {
     uint64_t group_id = o->message.parents[index], other_group_id = o->message.parents[1 - index];
@@ -90,7 +77,7 @@ tc_err shell_order_move(const struct shell_order *o, struct catalog *c, const st
             continue;
         const struct plan_member *m = pick_member(v, g, other_group_id, to);
         if (m && v->reports[m->node_index])
-            return request_move(c, v, group_id, m, to);
+            return shell_request_move(c, v, group_id, m->node_index, to, posix_wall_ms());
     }
     return TC_ELIMIT;
 }

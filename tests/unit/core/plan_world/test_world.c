@@ -315,7 +315,8 @@ static void fault(void) {
         break;
     default:
         w.order = (struct plan_order){101 + tc_prng_below(&w.prng, GROUPS), n,
-                                      (uint32_t)tc_prng_below(&w.prng, NODES), /* recent= */ false};
+                                      (uint32_t)tc_prng_below(&w.prng, NODES), /* recent= */ false,
+                                      /* optional= */ false};
         w.ordered = true;
     }
 }
