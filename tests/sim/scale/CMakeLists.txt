@@ -25,3 +25,9 @@ foreach(seed RANGE 1 8)
         --new-stores 3 --new-partitions 40 --copy-ms 100 --load 19 --seed ${seed})
     set_tests_properties(sim_scale_loaded_${seed} PROPERTIES LABELS sim TIMEOUT 300)
 endforeach()
+
+foreach(seed RANGE 1 4)
+    add_test(NAME sim_scale_skewed_${seed} COMMAND tercet-sim-scale --skewed --stores 24
+        --groups 1000 --new-stores 4 --load 40 --seed ${seed})
+    set_tests_properties(sim_scale_skewed_${seed} PROPERTIES LABELS sim TIMEOUT 300)
+endforeach()

@@ -10,9 +10,8 @@
 enum {
     SEND_NS = 20000,        /* a call among many concurrent ones */
     ROUND_TRIP_NS = 500000, /* a call that is waited for */
+    NO_REPLICAS_PERMILLE = 850,
 };
-
-#define FREE_BYTES (UINT64_C(1) << 40)
 
 __typeof__(rpc_unary) __wrap_rpc_unary;
 __typeof__(rpc_unary_wait) __wrap_rpc_unary_wait;
@@ -70,7 +69,10 @@ static tc_err node_info(uint32_t store, const void *message, struct tc_buf *out)
     reply.zone = s->zone;
     reply.store_uuid = proto_bytes(tc_slice(s->uuid, sizeof s->uuid));
     reply.uptime_ms = 1 + (world.now_ns - s->started_ns) / MS_NS;
-    reply.disk_free_bytes = FREE_BYTES;
+    reply.disk_free_bytes = s->disk_bytes - s->used_bytes;
+    reply.disk_size_bytes = s->disk_bytes;
+    reply.disk_id = store + 1;
+    reply.disk_fill = disks_usage(store) >= NO_REPLICAS_PERMILLE;
     reply.directory_version = s->directory_version;
     reply.format_level = FORMAT_LEVEL_NEWEST;
     if (request->since) {
@@ -164,7 +166,9 @@ static tc_err transfer(uint32_t store, const void *message, struct tc_buf *out) 
     uint8_t position;
     (void)out;
     TC_TRY(find_member(store, request->group_id, request->replica_id, &position));
-    if (world.transferred_ns < world.round_ns &&
+    char name[MODEL_NAME_BYTES];
+    const bool balances = !system_find(SYSTEM_KIND_MOVE, model_id_name(request->group_id, name));
+    if (balances && world.transferred_ns < world.round_ns &&
         world.round_ns < world.transferred_ns + TRANSFER_MS * MS_NS)
         world_fail("autoadmin balances again before its last transfer can have ended");
     world.transferred_ns = world.now_ns;

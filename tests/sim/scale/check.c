@@ -74,7 +74,9 @@ static void compare_models(const struct model *kept, const struct model *fresh) 
         const struct plan_node_rest *x = &kept->nodes[i].totals, *y = &fresh->nodes[i].totals;
         if (kept->nodes[i].alive &&
             (x->leader_weight != y->leader_weight || x->replica_weight != y->replica_weight ||
-             x->incoming != y->incoming))
+             x->incoming != y->incoming ||
+             memcmp(&kept->nodes[i].holdings, &fresh->nodes[i].holdings,
+                    sizeof(struct plan_holdings)) != 0))
             world_fail("the model's totals for %s are wrong", kept->nodes[i].addr);
     }
     for (uint32_t i = 0; i < kept->group_end; i++)

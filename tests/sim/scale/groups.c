@@ -12,7 +12,6 @@ enum {
     REPLACE_MS = 2500,
     RETRY_MS = 1000,
     JOIN_MS = 200,
-    ITEM_BYTES = 100 << 20,
 };
 
 /* ---- reports */
@@ -87,8 +86,9 @@ void groups_report(uint32_t group_id, uint8_t position, struct report *ret) {
     ret->info.partition = &ret->partition;
     ret->info.replica_id = r->id;
     ret->info.state = r->log ? log : ok;
-    ret->info.item_bytes = ITEM_BYTES;
-    ret->info.here_ms = world.now_ns / MS_NS - r->since_s * UINT64_C(1000);
+    ret->info.item_bytes = g->bytes;
+    ret->info.here_ms =
+        world.now_ns / MS_NS - (r->since_s < world.aged_s ? 0 : r->since_s * UINT64_C(1000));
     if (position == g->leader)
         report_leader(g, ret);
 }
@@ -145,6 +145,7 @@ void groups_create(const Tercet__Pb__Partition *p, uint32_t replica_id) {
     if (g->table_id == 0) {
         *g = (struct group){.table_id = (uint32_t)p->table_id,
                             .epoch = 1,
+                            .bytes = disks_group_bytes((uint32_t)p->table_id),
                             .start = hash_of(p->start),
                             .end = hash_of(p->end),
                             .leader = NOBODY};
@@ -152,8 +153,10 @@ void groups_create(const Tercet__Pb__Partition *p, uint32_t replica_id) {
             g->replicas[i] =
                 (struct replica){.id = i + 1, .store = (uint16_t)stores_find(p->members[i]->node)};
     }
-    if (!g->replicas[replica_id - 1].exists)
+    if (!g->replicas[replica_id - 1].exists) {
         start_replica(group_id, &g->replicas[replica_id - 1]);
+        world.stores[g->replicas[replica_id - 1].store].used_bytes += g->bytes;
+    }
     if (g->leader == NOBODY && g->replicas[0].exists && g->replicas[1].exists &&
         g->replicas[2].exists)
         schedule(group_id, STEP_ELECT, TICK_MS);
@@ -195,6 +198,8 @@ void groups_change(uint32_t group_id, uint8_t position, uint32_t store, bool req
             world_fail("group %u gets two replicas in %s", group_id, world.stores[store].zone);
     if (groups_position(g, store) != NOBODY)
         world_fail("group %u gets a second replica on %s", group_id, world.stores[store].name);
+    if (requested)
+        disks_note_move(g, g->replicas[position].store, store);
     g->leaving = position;
     g->requested = requested;
     g->replicas[NEWCOMER] =
@@ -244,6 +249,7 @@ static void join(uint32_t group_id) {
     struct group *g = &world.groups[group_id];
     struct store *to = &world.stores[g->replicas[NEWCOMER].store];
     set_census(group_id, &g->replicas[g->leaving], 0);
+    disks_delete(g->replicas[g->leaving].store, g->bytes);
     g->replicas[g->leaving] = g->replicas[NEWCOMER];
     g->replicas[NEWCOMER] = (struct replica){0};
     g->epoch++;
@@ -261,6 +267,9 @@ static void finish_copy(uint32_t group_id) {
     g->epoch++;
     g->step = STEP_NONE;
     to->copies--;
+    to->used_bytes += g->bytes;
+    if (to->used_bytes > to->disk_bytes)
+        world_fail("a copy overflows the disk of %s", to->name);
     to->requested -= g->requested;
     world.requested_count -= g->requested;
     world.copying_count--;
@@ -285,6 +294,7 @@ void groups_run(void) {
                 steps[g->step](group_id);
         }
         tc_buf_deinit(due);
+        disks_tick();
     }
 }
 
@@ -293,8 +303,10 @@ void groups_run(void) {
 void stores_add(uint32_t zone) {
     uint16_t number = (uint16_t)world.store_count++;
     struct store *s = &world.stores[number];
-    *s = (struct store){
-        .up = true, .started_ns = world.now_ns, .census.id = tc_prng_u64(&world.prng) | 1};
+    *s = (struct store){.up = true,
+                        .disk_bytes = UINT64_C(1) << 50,
+                        .started_ns = world.now_ns,
+                        .census.id = tc_prng_u64(&world.prng) | 1};
     (void)snprintf(s->name, sizeof s->name, "storage-%u", number);
     (void)snprintf(s->zone, sizeof s->zone, "zone-%c", (char)('a' + zone));
     (void)snprintf(s->addr, sizeof s->addr, "storage-%u:7100", number);

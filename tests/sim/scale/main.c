@@ -1,6 +1,7 @@
-/* tercet-sim-scale: creates a large table, loses a store and then a zone, and adds stores. world.h
- * says what is real. Prints one JSON object per line: a sample for about every second, a summary
- * for each phase, and the memory at the end. bench/macro/scale.py tabulates and plots them. */
+/* tercet-sim-scale: creates a large table, loses a store and then a zone, and adds stores. With
+ * --skewed, it balances disks of different sizes instead. world.h says what is real. Prints one
+ * JSON object per line: a sample for about every second, a summary for each phase, and the memory
+ * at the end. bench/macro/scale.py tabulates and plots them. */
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "proto/bytes.h"
@@ -15,6 +16,7 @@
 
 enum {
     QUIET_S = 20, /* a phase ends when nothing has happened for this long */
+    SPREAD_PERMILLE_MAX = 100,
     PHASE_S_MAX = 20000,
     REQUESTS_PER_S = 200,
     HOT_GROUPS = 2000,          /* half of the requests go to these */
@@ -34,6 +36,7 @@ enum {
     X(U64, new_partitions, "4096", 1, 4096, "groups", "size of the table that is created")         \
     X(DURATION, copy_ms, "1s", 100, 6000, "ms", "time that one copy of a replica takes")           \
     X(U64, load, "0", 0, 10000, "permille", "constant load on each group of every second table")   \
+    X(BOOL, skewed, "false", 0, 0, "", "balance skewed tables on disks of different sizes")        \
     X(U64, seed, "1", 0, 4294967295, "", "seed of the random placement and delays")
 
 DAEMON_OPTIONS(scale_options, "Simulation", SCALE_OPTIONS)
@@ -61,6 +64,7 @@ static void add_group(uint32_t table_id, uint32_t group_id, uint32_t position, u
     *g =
         (struct group){.table_id = table_id,
                        .epoch = 1,
+                       .bytes = disks_group_bytes(table_id),
                        .leader = NOBODY,
                        .start = plan_partition_start(position, count),
                        .end = position + 1 < count ? plan_partition_start(position + 1, count) : 0};
@@ -69,6 +73,7 @@ static void add_group(uint32_t table_id, uint32_t group_id, uint32_t position, u
                          (skipped + 1 + i) % ZONES;
         g->replicas[i] = (struct replica){.id = i + 1, .store = (uint16_t)store, .exists = true};
         tc_buf_append(&world.stores[store].groups, &group_id, sizeof group_id);
+        world.stores[store].used_bytes += g->bytes;
     }
     groups_report(group_id, 0, &report);
     if (group_id != SYSTEM_GID)
@@ -91,6 +96,8 @@ static void add_table(uint32_t table_id, uint32_t partitions) {
     d.table_id = table_id;
     d.partitions_wanted = partitions;
     d.group_ids = group_ids;
+    d.billing = TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
+    d.wcu = world.skewed && table_id % 7 == 0 ? UINT64_C(200) * partitions : 0;
     d.status = table_id ? TERCET__PB__TABLE_STATUS__TABLE_ACTIVE
                         : TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     for (uint32_t i = 0; table_id != 0 && i < partitions; i++) {
@@ -105,6 +112,7 @@ static void build_cluster(void) {
     size_t stores = options.stores + options.new_stores;
     world.prng = tc_prng(options.seed);
     world.copy_ms = options.copy_ms;
+    world.skewed = options.skewed;
     world.load = options.load;
     world.group_end = id + tables * (1 + TABLE_PARTITIONS) + 1 + (uint32_t)options.new_partitions;
     world.groups = calloc(world.group_end, sizeof *world.groups);
@@ -168,7 +176,8 @@ static void run_second(struct phase *p) {
     uint64_t took_ms = (world.now_ns - began_ns) / MS_NS;
     uint64_t calls = (world.counts.calls - before.calls) * 1000 / took_ms;
     uint64_t pushes = (world.counts.pushes - before.pushes) * 1000 / took_ms;
-    uint32_t fewest, most;
+    uint32_t fewest, most, lowest, highest;
+    disks_spread(&lowest, &highest);
     check_spread(/* leaders= */ false, &fewest, &most);
     p->calls_max = max_u64(p->calls_max, calls);
     p->pushes_max = max_u64(p->pushes_max, pushes);
@@ -176,15 +185,16 @@ static void run_second(struct phase *p) {
     if (calls > CALLS_PER_S_MAX)
         world_fail("autoadmin makes %llu calls per second", (unsigned long long)calls);
     printf("{\"sample\":\"%s\",\"s\":%.1f,\"unhealthy\":%u,\"copying\":%llu,\"calls\":%llu,"
-           "\"pushes\":%llu,\"fewest\":%u,\"most\":%u}\n",
+           "\"pushes\":%llu,\"fewest\":%u,\"most\":%u,\"usage\":[%u,%u]}\n",
            p->name, seconds(world.now_ns - p->began_ns), world.unhealthy_count,
            (unsigned long long)copying, (unsigned long long)calls, (unsigned long long)pushes,
-           fewest, most);
+           fewest, most, lowest, highest);
 }
 
 static void print_phase(const struct phase *p) {
     const struct counts *a = &p->before, *b = &world.counts;
-    uint32_t replicas[2], leaders[2];
+    uint32_t replicas[2], leaders[2], usage[2];
+    disks_spread(&usage[0], &usage[1]);
     check_spread(/* leaders= */ false, &replicas[0], &replicas[1]);
     check_spread(/* leaders= */ true, &leaders[0], &leaders[1]);
     printf("{\"phase\":\"%s\",\"s\":%.1f,\"healthy_s\":%.1f,\"settled_s\":%.1f,\"cpu_s\":%.2f,",
@@ -200,6 +210,10 @@ static void print_phase(const struct phase *p) {
                    {"bytes", b->bytes - a->bytes},
                    {"copies", b->copies - a->copies},
                    {"moves", b->moves - a->moves},
+                   {"moved_bytes", b->moved_bytes - a->moved_bytes},
+                   {"returns", b->returns - a->returns},
+                   {"usage_min", usage[0]},
+                   {"usage_max", usage[1]},
                    {"transfers", b->transfers - a->transfers},
                    {"requests", b->requests - a->requests},
                    {"stale", b->stale - a->stale}};
@@ -215,6 +229,8 @@ static struct counts run_phase(const char *name) {
     struct phase p = {
         .name = name, .began_ns = world.now_ns, .healthy_ns = world.now_ns, .before = world.counts};
     world.acted_ns = world.now_ns;
+    for (uint32_t id = 0; id < world.group_end; id++)
+        memset(world.groups[id].left, 0, sizeof world.groups[id].left);
     for (uint32_t step = 1;
          world.now_ns < max_u64(p.healthy_ns, world.acted_ns) + QUIET_S * SECOND_NS; step++) {
         run_second(&p);
@@ -222,6 +238,8 @@ static struct counts run_phase(const char *name) {
             check_model();
         if (world.now_ns > max_u64(p.healthy_ns, world.acted_ns) + QUIET_S / 2 * SECOND_NS)
             world.lose_one_in = 0;
+        if (world.skewed && world.now_ns > world.acted_ns + QUIET_S / 4 * SECOND_NS)
+            world.aged_s = world.now_ns / SECOND_NS;
         if (world.counts.transfers - p.before.transfers > world.group_end)
             world_fail("leaderships move back and forth in the phase \"%s\"", name);
         if (step == PHASE_S_MAX)
@@ -230,7 +248,8 @@ static struct counts run_phase(const char *name) {
     check_at_rest();
     print_phase(&p);
     return (struct counts){.copies = world.counts.copies - p.before.copies,
-                           .moves = world.counts.moves - p.before.moves};
+                           .moves = world.counts.moves - p.before.moves,
+                           .returns = world.counts.returns - p.before.returns};
 }
 
 /* ---- the scenario */
@@ -302,6 +321,43 @@ static void add_stores(void) {
         world_fail("autoadmin has not forgotten the lost stores");
 }
 
+static void run_failures(void) {
+    (void)run_phase("start");
+    (void)run_phase("idle");
+    create_table();
+    lose_stores("lose a store", 0, world.store_count, world.store_count / ZONES - 1);
+    lose_stores("lose a zone", ZONES - 1, ZONES, world.store_count / ZONES * (ZONES - 1));
+    add_stores();
+}
+
+/* ---- the scenario with --skewed */
+
+static void converge(const char *name) {
+    const struct counts done = run_phase(name);
+    uint32_t lowest, highest;
+    disks_spread(&lowest, &highest);
+    if (highest - lowest > SPREAD_PERMILLE_MAX)
+        world_fail("disk usage is between %u and %u permille", lowest, highest);
+    if (done.returns > 0)
+        world_fail("%llu replicas move back", (unsigned long long)done.returns);
+}
+
+/* In the last phase, every disk is too full to accept a replica before the new stores arrive. */
+static void run_skewed(void) {
+    uint64_t total_bytes = 0;
+    disks_vary();
+    converge("balance disks");
+    for (uint32_t i = 0; i < world.store_count; i++) {
+        world.stores[i].disk_bytes = world.stores[i].used_bytes / 88 * 100;
+        total_bytes += world.stores[i].disk_bytes;
+    }
+    for (uint32_t i = 0; i < options.new_stores; i++) {
+        stores_add(i % ZONES);
+        world.stores[world.store_count - 1].disk_bytes = total_bytes / 5 / options.new_stores;
+    }
+    converge("relieve full disks");
+}
+
 /* ---- memory */
 
 static size_t heap_bytes(void) {
@@ -345,12 +401,10 @@ int main(int argc, char **argv) {
     daemon_metrics_add(a->daemon.metrics, autoadmin_metrics_table(), &a->metrics);
     pthread_mutex_init(&a->lock, NULL);
     shell_round_init(a);
-    (void)run_phase("start");
-    (void)run_phase("idle");
-    create_table();
-    lose_stores("lose a store", 0, world.store_count, world.store_count / ZONES - 1);
-    lose_stores("lose a zone", ZONES - 1, ZONES, world.store_count / ZONES * (ZONES - 1));
-    add_stores();
+    if (options.skewed)
+        run_skewed();
+    else
+        run_failures();
     check_model();
     free_and_measure();
     return 0;

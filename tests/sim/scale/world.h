@@ -45,6 +45,8 @@ struct store {
     uint32_t copies;    /* that it is receiving */
     uint32_t requested; /* changes to this store that autoadmin has requested, and are not done */
     uint32_t healed;    /* replicas that leaders have placed here in this phase */
+    uint64_t disk_bytes;
+    uint64_t used_bytes;
 };
 
 struct replica {
@@ -69,8 +71,10 @@ struct group {
     uint32_t table_id; /* 0: there is no group with this id */
     uint32_t epoch;
     uint32_t round;
-    uint32_t due_tick;   /* of `step` */
-    uint64_t start, end; /* hashes; 0 stands for the empty key */
+    uint32_t due_tick;    /* of `step` */
+    uint64_t start, end;  /* hashes; 0 stands for the empty key */
+    uint64_t bytes;       /* of each replica */
+    uint16_t left[ZONES]; /* 1 + the store in each zone that it last left in this phase */
     struct replica replicas[MEMBERS + 1];
     uint8_t leader; /* a position in `replicas`, or NOBODY */
     uint8_t leaving;
@@ -95,6 +99,8 @@ struct counts {
     uint64_t pushes; /* from storage nodes to memds */
     uint64_t copies;
     uint64_t moves; /* copies that autoadmin has asked for */
+    uint64_t moved_bytes;
+    uint64_t returns; /* moves back to the store that the group had left */
     uint64_t transfers;
     uint64_t requests; /* routed */
     uint64_t stale;    /* those for which the router's cache had the wrong leader */
@@ -105,6 +111,8 @@ struct world {
     struct tc_prng prng;
     uint64_t copy_ms;
     uint64_t load;        /* of a busy group, in permille */
+    bool skewed;          /* tables differ in size and throughput, and disks in size */
+    uint64_t aged_s;      /* older replicas count as settled, so that no wait hides a move */
     uint32_t lose_one_in; /* responses; 0: none is lost */
     struct counts counts;
     uint64_t round_ns;       /* when the current round began */
@@ -118,7 +126,8 @@ struct world {
     uint32_t unhealthy_count;
     uint32_t copying_count;
     uint32_t requested_count;
-    struct tc_buf timers[TICKS]; /* group ids */
+    struct tc_buf timers[TICKS];    /* group ids */
+    struct tc_buf deletions[TICKS]; /* see disks.c */
     uint32_t tick;
     /* The newest node directory. Leaders use it as soon as any store has received it. */
     struct heal_store *directory;
@@ -157,6 +166,21 @@ uint8_t groups_position(const struct group *g, uint32_t store);
 void groups_report(uint32_t group_id, uint8_t position, struct report *ret);
 /* Run the steps that are due. */
 void groups_run(void);
+
+/* ---- disks.c */
+/* Return the size of a new partition of the table. */
+uint64_t disks_group_bytes(uint32_t table_id);
+/* Give the stores disks of different sizes, and put other data on some. */
+void disks_vary(void);
+/* Count a move that autoadmin has requested. */
+void disks_note_move(struct group *g, uint32_t from, uint32_t to);
+/* Free the space of a replica after a delay. */
+void disks_delete(uint32_t store, uint64_t bytes);
+void disks_tick(void);
+/* Return the usage of the store's disk, in permille. */
+uint32_t disks_usage(uint32_t store);
+/* Return the lowest and the highest usage of a running store. */
+void disks_spread(uint32_t *ret_lowest, uint32_t *ret_highest);
 
 /* ---- system.c */
 /* Write a record as an operator or router would. */
