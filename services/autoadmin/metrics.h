@@ -21,6 +21,8 @@
     X(GAUGE, nodes_silent, "", "",                                                                 \
       "configured storage nodes that were unreachable in the last round")                          \
     X(GAUGE, node_draining, "", "node", "1 for each running storage node that is being drained")   \
+    X(GAUGE, leader_zone_unknown, "", "leader_zone",                                               \
+      "1 while no storage node is in the zone that --leader-zone names")                           \
     X(GAUGE, tables, "", "", "tables in the catalog")                                              \
     X(GAUGE, groups_unhealthy, "", "",                                                             \
       "groups that have no leader or fewer than three reachable storage replicas")                 \

@@ -26,6 +26,9 @@
       "time after which an unreachable replica is replaced, unless the group's leader has "        \
       "already replaced it; values below 10s count as 10s")                                        \
     X(ALIAS, heal_dead_ms, "replace_after_ms", 0, 0, "", "")                                       \
+    X(STRING, leader_zone, "", 0, 128, "",                                                         \
+      "zone whose storage nodes lead their groups while they are healthy; if empty, leaders are "  \
+      "spread over all zones")                                                                     \
     X(U64, node_min_free_bytes, "1G", 0, 1125899906842624, "bytes",                                \
       "a storage node with less free disk space than this gets no new replicas")                   \
     X(ALIAS, node_full_bytes, "node_min_free_bytes", 0, 0, "", "")                                 \

@@ -144,9 +144,26 @@ static void log_halt(struct autoadmin *a, const struct autoadmin_halt *halt, boo
         DAEMON_INFO(a->daemon.log, "placement is no longer halted");
 }
 
+/* A standby reports its own setting too. Only the directory has the zones of unreachable nodes. */
+static void check_leader_zone(struct autoadmin *a, const struct shell_view *v) {
+    if (v->directory == NULL)
+        return;
+    bool unknown = plan_leader_zone_is_unknown(&a->observer.leader_zone, &v->snapshot);
+    if (unknown && !a->leader_zone_unknown)
+        DAEMON_ERROR(
+            a->daemon.log,
+            "no storage node is in the preferred leader zone; correct --leader-zone: zone=\"%s\"",
+            a->options.leader_zone);
+    a->leader_zone_unknown = unknown;
+    if (unknown)
+        daemon_metric_set_in(a->metrics.leader_zone_unknown, a->options.leader_zone, NULL, 1);
+    daemon_metric_sweep(a->metrics.leader_zone_unknown);
+}
+
 static void publish_plan(struct autoadmin *a, const struct shell_view *v, bool survey) {
     const struct autoadmin_halt halt = halt_of(&a->plan, &v->snapshot);
     log_halt(a, &halt, survey);
+    check_leader_zone(a, v);
     int64_t silent = 0;
     for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         silent += !v->snapshot.nodes[i].alive;
@@ -339,6 +356,7 @@ static uint64_t pause_ms(const struct autoadmin *a, uint64_t now_ns) {
 void shell_round_init(struct autoadmin *a) {
     a->observer =
         (struct shell_observer){.system = &a->system, .metrics = &a->metrics, .log = a->daemon.log};
+    a->observer.leader_zone.name = tc_slice_str(a->options.leader_zone);
     model_init(&a->observer.model);
 }
 

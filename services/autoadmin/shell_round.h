@@ -54,6 +54,7 @@ struct autoadmin {
     bool busy;                 /* the last round had pending work */
     uint64_t acted_ns;         /* time of the last round that executed an action; 0 if none */
     uint32_t done_count;       /* actions that succeeded in the last round */
+    bool leader_zone_unknown;  /* as last logged */
     bool catalog_available;    /* the system group responded in the last round */
     pthread_mutex_t lock;      /* guards `seen`, which /status reads on the admin thread */
     struct autoadmin_seen {

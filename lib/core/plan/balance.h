@@ -11,6 +11,7 @@ enum plan_excess {
     PLAN_EXCESS_REPLICAS = 1 << 2, /* core/plan/usage.h may move replicas away from it */
     PLAN_EXCESS_SPARE = 1 << 3,    /* it can give leaderships to a node with the next flag */
     PLAN_EXCESS_ROOM = 1 << 4,     /* it leads far less than others */
+    PLAN_EXCESS_ATTRACTS = 1 << 7, /* it should lead all its groups */
 };
 
 /* Set ret_flags[i] to the plan_excess flags of node i. Return false if no node has any, or if too

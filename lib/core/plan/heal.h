@@ -15,6 +15,8 @@
  *      packet loss is no reason for an election.
  *   7. Even out disk usage and weight within each zone (core/plan/usage.h).
  *
+ * Leaderships also move to the preferred zone, if there is one (core/plan/leader_zone.h).
+ *
  * Rules, each covered by a test:
  * - A group changes one member at a time. No change starts while another change or a snapshot
  *   transfer is in progress, while another member is unreachable, or while the group lacks a

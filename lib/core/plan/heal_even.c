@@ -59,7 +59,7 @@ static uint32_t pick_target(const struct plan_round *h, const struct plan_group 
 }
 
 /* A leader must first hand over its group. A move request carries the intent across rounds. */
-static void order_move(struct plan_round *h, const struct plan_group *g, uint32_t to) {
+void plan__order_move(struct plan_round *h, const struct plan_group *g, uint32_t to) {
     const struct plan_cargo cargo = plan__cargo(h->s, g, g->leader_node);
     struct plan_action *a = plan__add(h->out, PLAN_ORDER_MOVE);
     if (a == NULL)
@@ -91,7 +91,7 @@ static void even_group(struct plan_round *h, const struct plan_group *g, enum pl
         if (to == PLAN_NODE_NONE || !plan__is_at_rest(h, g))
             continue;
         if (leader)
-            order_move(h, g, to);
+            plan__order_move(h, g, to);
         else
             (void)plan__change_replica(h, g, m, to);
     }

@@ -2,8 +2,12 @@
  * nothing, and because load changes over time.
  *
  * A transfer requires the two nodes' loads to differ by at least 1.5 times the load that it moves.
- * This hysteresis keeps a steady load from moving a leadership back and forth. */
+ * This hysteresis keeps a steady load from moving a leadership back and forth.
+ *
+ * A preferred leader zone takes precedence. Its nodes lead all their groups, so only moving
+ * replicas can balance them. The remaining groups are balanced among the other nodes. */
 #include "core/plan/heal_private.h"
+#include "core/plan/leader_zone.h"
 #include "core/plan/plan_private.h"
 
 #include "base/mutant.h"
@@ -23,11 +27,12 @@ enum {
 
 /* The per-node state of one balancing round. */
 struct spread {
-    uint64_t load[PLAN_NODES_MAX]; /* total weight of the groups that the node leads */
+    uint64_t load[PLAN_NODES_MAX]; /* weight of the groups that it leads; 0 in the leader zone */
     uint64_t total;
-    uint32_t nodes;             /* number of reachable nodes that are not draining */
+    uint32_t nodes;             /* number of nodes that are balanced */
     bool fills;                 /* some node leads too little, as a new one does */
     bool apart[PLAN_NODES_MAX]; /* the node is at either end of a failing leader-to-member link */
+    bool cut[PLAN_NODES_MAX];   /* likewise, although the member's node is running */
     bool even[PLAN_NODES_MAX];  /* no further transfer from the node would help */
     bool gone[SPREAD_GROUPS];   /* transferred in this round, by position in the group list */
 };
@@ -36,10 +41,12 @@ static bool is_young(const struct plan_node *n) {
     return n->uptime_ms != 0 && n->uptime_ms < PLAN_YOUNG_MS;
 }
 
-static bool may_lead(const struct plan_snapshot *s, const struct spread *d,
-                     const struct plan_member *m) {
-    if (m->log || !plan__is_reachable(m) || m->node_index == PLAN_NODE_NONE ||
-        d->apart[m->node_index])
+static bool is_balanced(const struct plan_node *n) {
+    return n->alive && !n->draining && !n->in_leader_zone;
+}
+
+static bool may_lead(const struct plan_snapshot *s, const struct plan_member *m) {
+    if (m->log || !plan__is_reachable(m) || m->node_index == PLAN_NODE_NONE)
         return false;
     const struct plan_node *n = &s->nodes[m->node_index];
     return !n->draining && !n->leads_not && !is_young(n);
@@ -54,18 +61,21 @@ static uint64_t leader_weight(const struct plan_group *g) {
 }
 
 /* Retired groups are skipped: their replicas are being deleted, and their leaders are idle. */
-static void count_group_load(const struct plan_group *g, struct spread *d) {
+static void count_group_load(const struct plan_snapshot *s, const struct plan_group *g,
+                             struct spread *d) {
     if (g->retired)
         return;
     d->load[g->leader_node] += leader_weight(g);
-    d->total += leader_weight(g);
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
         if (m->silent_ms < PLAN_APART_MS)
             continue;
         d->apart[g->leader_node] = true;
-        if (m->node_index != PLAN_NODE_NONE)
-            d->apart[m->node_index] = true;
+        if (m->node_index == PLAN_NODE_NONE)
+            continue;
+        d->apart[m->node_index] = true;
+        if (s->nodes[m->node_index].alive && !m->lost)
+            d->cut[g->leader_node] = d->cut[m->node_index] = true;
     }
 }
 
@@ -75,18 +85,19 @@ static bool is_starved(const struct spread *d, uint32_t node) {
 }
 
 static void count_loads(const struct plan_snapshot *s, struct spread *d) {
+    for (uint32_t i = 0; i < s->group_count; i++)
+        count_group_load(s, &s->groups[i], d);
     for (uint32_t i = 0; i < s->node_count; i++) {
-        d->nodes += s->nodes[i].alive && !s->nodes[i].draining;
-        d->load[i] = s->nodes[i].rest.leader_weight;
+        const struct plan_node *n = &s->nodes[i];
+        d->nodes += is_balanced(n);
+        d->load[i] = n->in_leader_zone ? 0 : d->load[i] + n->rest.leader_weight;
         d->total += d->load[i];
     }
-    for (uint32_t i = 0; i < s->group_count; i++)
-        count_group_load(&s->groups[i], d);
     if (s->group_count + s->rest.groups < FILL_GROUPS_MIN * d->nodes)
         return;
     for (uint32_t i = 0; i < s->node_count; i++) {
         const struct plan_node *n = &s->nodes[i];
-        d->fills = d->fills || (is_starved(d, i) && n->alive && !n->draining && !n->leads_not);
+        d->fills = d->fills || (is_starved(d, i) && is_balanced(n) && !n->leads_not);
     }
 }
 
@@ -104,6 +115,16 @@ static bool sheds(const struct spread *d, uint32_t node) {
 static bool may_transfer(const struct plan_group *g) {
     uint64_t hold_ms = g->load >= PLAN_GROUP_LOAD ? PLAN_TERM_MS : PLAN_MEASURE_MS;
     return !g->retired && !g->changing && (g->term_ms == 0 || g->term_ms >= hold_ms);
+}
+
+/* Return the member in the preferred zone that should lead the group, or NULL. */
+static const struct plan_member *preferred_member(const struct plan_snapshot *s,
+                                                  const struct spread *d,
+                                                  const struct plan_group *g) {
+    for (const struct plan_member *m = g->members; m < g->members + g->member_count; m++)
+        if (may_lead(s, m) && s->nodes[m->node_index].attracts_leaders && !d->cut[m->node_index])
+            return m;
+    return NULL;
 }
 
 struct transfer {
@@ -137,7 +158,8 @@ static void consider_transfer(const struct plan_snapshot *s, const struct plan_g
     uint64_t carried = leader_weight(g), here = d->load[g->leader_node];
     for (uint32_t i = 0; i < g->member_count; i++) {
         const struct plan_member *m = &g->members[i];
-        if (m->replica_id == g->leader_replica_id || !may_lead(s, d, m) ||
+        if (m->replica_id == g->leader_replica_id || !may_lead(s, m) || d->apart[m->node_index] ||
+            s->nodes[m->node_index].in_leader_zone ||
             !(is_busy(d, g->leader_node) || is_starved(d, m->node_index)) ||
             !plan_transfer_pays(g->load, here, d->load[m->node_index]))
             continue;
@@ -164,7 +186,8 @@ static bool plan_best_transfer(struct plan_round *h, struct spread *d, uint32_t 
     struct transfer best = {0};
     for (uint32_t i = 0; i < h->s->group_count; i++) {
         const struct plan_group *g = &h->s->groups[i];
-        if (g->leader_node == node && may_transfer(g) && !d->gone[i % SPREAD_GROUPS])
+        if (g->leader_node == node && may_transfer(g) && !d->gone[i % SPREAD_GROUPS] &&
+            preferred_member(h->s, d, g) == NULL)
             consider_transfer(h->s, g, d, &best);
     }
     struct plan_action *a = best.group ? plan__add(h->out, PLAN_TRANSFER) : NULL;
@@ -199,9 +222,59 @@ static uint32_t balance_leaders(struct plan_round *h, uint32_t limit) {
     return moved;
 }
 
+/* Return the member that the preferred zone requires to take over now, or NULL. A draining node of
+ * that zone gives up its leaderships even if its replicas have nowhere to go. */
+static const struct plan_member *
+zone_successor(const struct plan_snapshot *s, const struct spread *d, const struct plan_group *g) {
+    const struct plan_node *leader = &s->nodes[g->leader_node];
+    const struct plan_member *best = NULL;
+    if (!leader->in_leader_zone)
+        return may_transfer(g) ? preferred_member(s, d, g) : NULL;
+    if (!leader->draining || g->retired || g->changing)
+        return NULL;
+    for (const struct plan_member *m = g->members; m < g->members + g->member_count; m++)
+        if (may_lead(s, m) && (best == NULL || d->load[m->node_index] < d->load[best->node_index]))
+            best = m;
+    return best;
+}
+
+/* Return true if the group has an action in this plan, is being split or merged, or is to leave the
+ * node. */
+static bool is_occupied(const struct plan_round *h, const struct plan_group *g, uint32_t node) {
+    for (uint32_t i = 0; i < h->s->order_count; i++)
+        if (h->s->orders[i].group_id == g->group_id && h->s->orders[i].from == node)
+            return true;
+    for (uint32_t i = 0; i < h->out->count; i++)
+        if (h->out->actions[i].group_id == g->group_id)
+            return true;
+    for (uint32_t i = 0; i < h->s->reshaped_count; i++)
+        if (h->s->reshaped[i] == g->group_id)
+            return true;
+    return false;
+}
+
+/* Unlike balancing, this continues while other nodes are down or other groups are healing. */
+static void follow_leader_zone(struct plan_round *h, uint32_t limit) {
+    struct spread d = {0};
+    count_loads(h->s, &d);
+    for (uint32_t i = 0; i < h->s->group_count && limit > 0; i++) {
+        const struct plan_group *g = &h->s->groups[i];
+        const struct plan_member *to = zone_successor(h->s, &d, g);
+        struct plan_action *a =
+            to && !is_occupied(h, g, to->node_index) ? plan__add(h->out, PLAN_TRANSFER) : NULL;
+        if (a == NULL)
+            continue;
+        a->group_id = g->group_id;
+        a->replica_id = to->replica_id;
+        a->leader_node = g->leader_node;
+        h->out->moves_load = h->out->moves_load || g->load > 0;
+        d.load[to->node_index] += leader_weight(g);
+        limit--;
+    }
+}
+
 /* A large cluster is rarely at rest, so its leaders are balanced beside a few other changes. */
-void plan__rebalance(struct plan_round *h) {
-    uint32_t share = (h->s->group_count + h->s->rest.groups) / PLAN_TRANSFERS_SHARE;
+static void balance(struct plan_round *h, uint32_t share) {
     if (!nodes_allow_balancing(h->s) || h->out->waiting_count > 0)
         return;
     bool at_rest = h->needs + h->changes == 0;
@@ -210,6 +283,15 @@ void plan__rebalance(struct plan_round *h) {
     if (at_rest && !moved)
         plan__spread_replicas(h);
     plan__even_replicas(h);
+}
+
+/* The zone comes last, so that a replica that is about to move gets no leadership.
+ */
+void plan__rebalance(struct plan_round *h) {
+    uint32_t share = (h->s->group_count + h->s->rest.groups) / PLAN_TRANSFERS_SHARE;
+    balance(h, share);
+    if (!h->s->transferring)
+        follow_leader_zone(h, PLAN_ZONE_TRANSFERS_MAX + share);
 }
 
 bool plan_find_excess(const struct plan_snapshot *s, uint8_t *ret_flags) {
@@ -222,7 +304,12 @@ bool plan_find_excess(const struct plan_snapshot *s, uint8_t *ret_flags) {
                        (d.fills && is_starved(&d, i) ? PLAN_EXCESS_ROOM : 0);
     plan__find_load_excess(s, ret_flags);
     plan__find_replica_excess(s, ret_flags);
-    for (uint32_t i = 0; i < s->node_count; i++)
+    if (!nodes_allow_balancing(s))
+        memset(ret_flags, 0, s->node_count);
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        if (s->nodes[i].attracts_leaders)
+            ret_flags[i] |= PLAN_EXCESS_ATTRACTS;
         any = any || ret_flags[i] != 0;
-    return any && nodes_allow_balancing(s);
+    }
+    return any;
 }

@@ -69,5 +69,7 @@ bool plan__is_settled(const struct plan_snapshot *s, const struct plan_group *g,
  * plan is full. */
 bool plan__change_replica(struct plan_round *h, const struct plan_group *g,
                           const struct plan_member *leaving, uint32_t node);
+/* Request a move of the leader's replica to the node `to`, and count the change. */
+void plan__order_move(struct plan_round *h, const struct plan_group *g, uint32_t to);
 
 #endif

@@ -1,7 +1,7 @@
 /* Moving replicas from a busy node to a less busy one in the same zone, when leadership transfers
  * no longer help. For example, three nodes may carry all of a table's load while others are idle.
  * Only followers are moved, because a group can do without one for a while. The new node may then
- * be given the leadership.
+ * be given the leadership. In the preferred leader zone, which has no followers, leaders move too.
  *
  * Copying loads both nodes, so only one replica moves at a time. A replica is not moved within ten
  * minutes of arriving, or if its group is about to be split, which helps more. As with leaderships,
@@ -89,13 +89,16 @@ void plan__spread_replicas(struct plan_round *h) {
     for (uint32_t i = 0; total > 0 && i < s->group_count; i++) {
         const struct plan_group *g = &s->groups[i];
         const struct plan_member *m = plan__member_on(g, from);
-        if (m == NULL || m->replica_id == g->leader_replica_id || m->log ||
+        if (m == NULL ||
+            (m->replica_id == g->leader_replica_id && !s->nodes[from].in_leader_zone) || m->log ||
             !plan__is_settled(s, g, from))
             continue;
         uint64_t part = s->nodes[from].busy * replica_weight(g, m) / total;
         if (part >= PLAN_RELIEF_MIN && plan__is_at_rest(h, g))
             consider_move(h, g, m, part, &best);
     }
-    if (best.group)
+    if (best.group && best.group->leader_node == from)
+        plan__order_move(h, best.group, best.to);
+    else if (best.group)
         (void)plan__change_replica(h, best.group, best.member, best.to);
 }

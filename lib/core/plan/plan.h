@@ -91,6 +91,8 @@ struct plan_node {
     bool full;      /* accepts no new replicas because its disk is slow or nearly full */
     bool bad_disk;  /* its disk is slow or has had write errors */
     bool creates_replicas; /* which it does not report yet */
+    bool in_leader_zone;   /* see core/plan/leader_zone.h */
+    bool attracts_leaders; /* it is in that zone, and should lead all its groups */
     uint32_t replica_count;
     uint64_t uptime_ms;  /* of its process; 0 if not reported */
     uint32_t busy;       /* utilization over the last minute, in permille */

@@ -178,10 +178,14 @@ static unsigned relief_by(const struct model *m, const struct model_group *g,
     unsigned relief = 0;
     if (leader == NULL || (leader->state.flags & (CENSUS_RETIRED | CENSUS_CHANGING)))
         return 0;
+    if (excess[leader->node] & PLAN_EXCESS_ATTRACTS)
+        relief = excess[leader->node] & PLAN_EXCESS_LOAD;
     for (uint32_t i = 0; i < g->replica_count; i++) {
         if (&r[i] == leader)
             continue;
         relief |= excess[r[i].node] & PLAN_EXCESS_LOAD;
+        if (excess[r[i].node] & ~excess[leader->node] & PLAN_EXCESS_ATTRACTS)
+            relief |= PLAN_EXCESS_LEADERS;
         bool fills =
             (excess[leader->node] & PLAN_EXCESS_SPARE) && (excess[r[i].node] & PLAN_EXCESS_ROOM);
         if ((fills || (excess[leader->node] & PLAN_EXCESS_LEADERS)) &&

@@ -11,6 +11,7 @@
 #include "../metrics.h"
 #include "../model/model.h"
 #include "cluster/catalog/catalog.h"
+#include "core/plan/leader_zone.h"
 #include "daemon/log.h"
 #include "engine/system/journal.h"
 
@@ -22,6 +23,7 @@ enum {
 /* The model, and what is needed to update it. */
 struct shell_observer {
     struct model model;
+    struct plan_leader_zone leader_zone;
     struct catalog *system;
     const struct autoadmin_metrics *metrics;
     struct daemon_log *log;

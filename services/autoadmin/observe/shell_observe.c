@@ -82,9 +82,10 @@ static bool is_system_group_reported(const struct shell_view *v) {
     return false;
 }
 
-static void add_nodes(struct shell_view *v, const struct catalog *system,
-                      const struct shell_limits *limits) {
-    shell_view_add_nodes(v, system, limits);
+static void add_nodes(struct shell_view *v, struct shell_observer *o,
+                      const struct shell_limits *limits, uint64_t now_ns) {
+    shell_view_add_nodes(v, o->system, limits);
+    plan_leader_zone_mark(&o->leader_zone, v->nodes, v->snapshot.node_count, now_ns);
     for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         if (v->reports[i])
             v->nodes[i].replica_count = v->model->nodes[i].replica_count;
@@ -99,7 +100,7 @@ void shell_view_init(struct shell_view *v, struct shell_observer *o,
         is_system_group_reported(v) && shell_follow(o, /* all= */ true, now_ns);
     if (v->snapshot.tables_read)
         add_control_records(v);
-    add_nodes(v, o->system, limits);
+    add_nodes(v, o, limits, now_ns);
     shell_view_add_orders(v);
     shell_view_add_dropped(v);
     v->encryption = shell_encryption_target(v);
@@ -173,7 +174,8 @@ void shell_view_focus(struct shell_view *v, struct shell_observer *o,
     model_focus_begin(v->model, request, &v->snapshot, v->nodes, &v->focus);
     daemon_metric_add(o->metrics->groups_examined_total, v->focus.group_count);
     if (shell_view_fetch_reports(v, o, limits->partition_bytes)) {
-        add_nodes(v, o->system, limits); /* a node may have failed or restarted since the poll */
+        /* A node may have failed or restarted since the poll. */
+        add_nodes(v, o, limits, request->now_ns);
         shell_view_add_orders(v);
     }
     model_focus_rest(v->model, &v->focus, v->nodes, &v->snapshot.rest);

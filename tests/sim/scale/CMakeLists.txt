@@ -18,6 +18,10 @@ add_test(NAME sim_scale COMMAND tercet-sim-scale --stores 68 --groups 1500 --new
     --new-partitions 200 --copy-ms 100)
 set_tests_properties(sim_scale PROPERTIES LABELS sim TIMEOUT 300)
 
+add_test(NAME sim_scale_leader_zone COMMAND tercet-sim-scale --stores 16 --groups 600 --new-stores 3
+    --new-partitions 40 --copy-ms 100 --load 40 --leader-zone zone-a)
+set_tests_properties(sim_scale_leader_zone PROPERTIES LABELS sim TIMEOUT 300)
+
 # A load just below one step of the census is where the census and the reports differ most. Only
 # some placements let that move leaderships back and forth.
 foreach(seed RANGE 1 8)

@@ -124,6 +124,10 @@ static void check_group(uint32_t group_id) {
         if (g->unhealthy ||
             strcmp(report.members[i].zone, report.members[(i + 1) % MEMBERS].zone) == 0)
             world_fail("group %u does not have replicas in three zones", group_id);
+    for (uint32_t i = 0; i < MEMBERS; i++)
+        if (i != g->leader &&
+            strcmp(report.members[i].zone, world.autoadmin.options.leader_zone) == 0)
+            world_fail("group %u is not led from the preferred zone", group_id);
     report.partition.leader_replica_id = 0;
     report.partition.leader_round = 0;
     proto_append(&expected, &report.partition.base);

@@ -224,15 +224,20 @@ static void print_phase(const struct phase *p) {
     fflush(stdout);
 }
 
+static bool prefers_zone(void) {
+    return world.autoadmin.options.leader_zone[0] != 0;
+}
+
 /* Run until the cluster is at rest. Return what has happened meanwhile. */
 static struct counts run_phase(const char *name) {
     struct phase p = {
         .name = name, .began_ns = world.now_ns, .healthy_ns = world.now_ns, .before = world.counts};
+    const uint64_t quiet_s = QUIET_S + (prefers_zone() ? PLAN_STEADY_MS / 1000u : 0);
     world.acted_ns = world.now_ns;
     for (uint32_t id = 0; id < world.group_end; id++)
         memset(world.groups[id].left, 0, sizeof world.groups[id].left);
     for (uint32_t step = 1;
-         world.now_ns < max_u64(p.healthy_ns, world.acted_ns) + QUIET_S * SECOND_NS; step++) {
+         world.now_ns < max_u64(p.healthy_ns, world.acted_ns) + quiet_s * SECOND_NS; step++) {
         run_second(&p);
         if (options.groups <= COMPARE_GROUPS_MAX && step % COMPARE_S == 2)
             check_model();
@@ -315,7 +320,7 @@ static void add_stores(void) {
         world_fail("after %llu moves, stores have %u to %u replicas",
                    (unsigned long long)done.moves, fewest, most);
     check_spread(/* leaders= */ true, &fewest, &most);
-    if (fewest * MEMBERS < mean / 2)
+    if (!prefers_zone() && fewest * MEMBERS < mean / 2)
         world_fail("stores lead %u to %u groups", fewest, most);
     if (world.autoadmin.system.addr_count != running)
         world_fail("autoadmin has not forgotten the lost stores");

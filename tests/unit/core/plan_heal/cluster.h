@@ -37,5 +37,6 @@ void nothing(void); /* expect an empty plan */
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 
 int test_leaders(void);
+int test_leader_zone(void);
 
 #endif

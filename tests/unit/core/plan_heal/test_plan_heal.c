@@ -377,5 +377,6 @@ int main(void) {
         TEST(records_follow_forwards_only),
         TEST(drain_completes_despite_lost_actions),
     };
-    return cmocka_run_group_tests_name("plan heal", tests, NULL, NULL) + test_leaders();
+    return cmocka_run_group_tests_name("plan heal", tests, NULL, NULL) + test_leaders() +
+           test_leader_zone();
 }

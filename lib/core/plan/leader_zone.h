@@ -1,0 +1,30 @@
+/* Decides which nodes of the preferred leader zone are steady enough to be given leaderships.
+ *
+ * A node must have been running, reachable and fit to lead for PLAN_STEADY_MS. Each failure of a
+ * leader interrupts its groups, so a node that keeps failing must not get them back in between.
+ * The module does no I/O.
+ */
+#ifndef TC_CORE_PLAN_LEADER_ZONE_H
+#define TC_CORE_PLAN_LEADER_ZONE_H
+
+#include "core/plan/plan.h"
+
+enum {
+    PLAN_STEADY_MS = 30000,
+    PLAN_ZONE_TRANSFERS_MAX = 32, /* per round, plus one per PLAN_TRANSFERS_SHARE groups */
+};
+
+/* Set `name` in a zeroed struct. */
+struct plan_leader_zone {
+    struct tc_slice name; /* empty: no zone is preferred */
+    /* When a node's wait ends, by the hash of its name. Nodes that collide wait for each other. */
+    uint64_t steady_ns[PLAN_NODES_MAX];
+};
+
+/* Set `in_leader_zone` and `attracts_leaders` of the nodes. Call this after each poll of them. */
+void plan_leader_zone_mark(struct plan_leader_zone *z, struct plan_node *nodes, uint32_t count,
+                           uint64_t now_ns);
+/* Return true if a zone is preferred, but none of the marked nodes, reachable or not, is in it. */
+bool plan_leader_zone_is_unknown(const struct plan_leader_zone *z, const struct plan_snapshot *s);
+
+#endif
