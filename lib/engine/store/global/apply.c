@@ -5,6 +5,7 @@
 #include "core/key/key.h"
 #include "engine/store/global/op.h"
 #include "engine/store/group/replication.h"
+#include "engine/store/index/outbox.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/derive.h"
@@ -226,6 +227,7 @@ tc_err store__global_apply(struct global_op *op) {
     struct store_counters *counters = &op->r->store->counters;
     const size_t count = op->req->apply->n_rows;
     struct batch b = {.op = op, .group = store__replication_newest(op->r)};
+    store__outbox_settle(op->r);
     TC_TRY(admit_rows(&b));
     TC_TRY(store__txn_entry(op->r, &b.entry));
     b.entry.cause = ENTRY_BY_REPLICATION;

@@ -171,6 +171,7 @@ const struct store_hooks *store__hooks(void) {
         .proposals_rejected = on_proposals_rejected,
         .task_ready = on_task_ready,
         .log_fetched = on_log_fetched,
+        .step_coming = store__outbox_settle,
         .mutation_coming = store__presplit_coming,
         .mutation_applied = on_mutation_applied,
         .write_applied = on_write_applied,

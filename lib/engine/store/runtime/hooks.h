@@ -60,6 +60,8 @@ struct store_hooks {
     void (*task_ready)(struct replica *r, enum store_task task);
     /* Log entries were read from the disk. */
     void (*log_fetched)(struct replica *r, enum store_fetch_user user);
+    /* A step of a transaction is about to read, and may then write. */
+    void (*step_coming)(struct replica *r);
     /* A mutation is about to be applied. TC_EPENDING: its effects need a page, so not yet. */
     tc_err (*mutation_coming)(struct replica *r, const struct entry_mutation *m);
     /* One mutation of a WRITE entry was applied to the B-tree. */

@@ -219,8 +219,10 @@ static void serve_step(struct store *s, uint64_t token, void *request) {
         err = store__directory_known(s) ? TC_EUNSUPPORTED : TC_EUNAVAILABLE;
     if (err == TC_OK && (err = admit_keys(r, req, &key)) != TC_OK)
         r = store__seal_target(r, key, /* before= */ false);
-    if (err == TC_OK)
+    if (err == TC_OK) {
+        s->hooks->step_coming(r);
         err = admit_step(r, req);
+    }
     if (err == TC_OK)
         err = admit_client_step(r, req->step);
     if (err != TC_OK) {
