@@ -2,6 +2,7 @@
 #include "sim/suite/net/wire.h"
 
 #include "base/assert.h"
+#include "rpc/buffer.h"
 
 #include <stdlib.h>
 
@@ -128,6 +129,20 @@ tc_err rpc_peer_send_message(struct rpc_peer *peer, uint32_t kind,
                              const ProtobufCMessage *message) {
     TC_TRY(check_can_send(peer, /* request= */ false));
     push_frame(peer, wire_frame_new_message((struct rpc_frame){.kind = kind}, message));
+    return TC_OK;
+}
+
+/* These always take the buffer, which exposes a caller that uses it again. */
+tc_err rpc_peer_request_buffer(struct rpc_peer *peer, uint32_t kind, struct tc_buf *payload,
+                               uint32_t deadline_ms, rpc_reply_fn done, void *user) {
+    TC_TRY(rpc_peer_request(peer, kind, tc_buf_slice(payload), deadline_ms, done, user));
+    tc_buf_deinit(payload);
+    return TC_OK;
+}
+
+tc_err rpc_peer_send_buffer(struct rpc_peer *peer, uint32_t kind, struct tc_buf *payload) {
+    TC_TRY(rpc_peer_send(peer, kind, tc_buf_slice(payload)));
+    tc_buf_deinit(payload);
     return TC_OK;
 }
 
