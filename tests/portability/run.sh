@@ -10,11 +10,11 @@ web=$(grep -E '^(esbuild|libjs-|node-)' tools/packages.txt | paste -sd,)
 options=(-G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O2)
 
 make_image() {
-  [[ ! -d $image ]] || return 0
+  [[ ! -d $image || $(cat "$image.args" 2>/dev/null) != "$*" ]] || return 0
   echo "building the image $image"
   rm -rf "$image.new" && mkdir -p "$(dirname "$image")"
   mmdebstrap --quiet "$@" "$image.new"
-  mv "$image.new" "$image"
+  rm -rf "$image" && mv "$image.new" "$image" && echo "$*" >"$image.args"
 }
 
 build_and_test() {
