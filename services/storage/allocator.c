@@ -1,5 +1,7 @@
 #include "allocator.h"
 
+#include "daemon/process/heap.h"
+
 #ifdef TC_JEMALLOC
 #include <jemalloc/jemalloc.h>
 #include <stdint.h>
@@ -13,5 +15,7 @@ void allocator_setup(void) {
 #ifdef TC_JEMALLOC
     size_t never = SIZE_MAX; /* jemalloc 5.3 creates its first arena with the default threshold */
     (void)mallctl("arena.0.oversize_threshold", NULL, NULL, &never, sizeof never);
+#else
+    daemon_heap_reuse_large_buffers();
 #endif
 }
