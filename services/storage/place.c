@@ -5,11 +5,15 @@
 #include "daemon/process/cgroup.h"
 #include "env/posix/posix.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum {
     CORES_PER_STORE = 4, /* its log, RPC and disk threads also need CPU */
@@ -68,6 +72,17 @@ tc_err place_of(const struct storage_options *o, const struct daemon *d, uint32_
     return fits ? TC_OK : TC_EINVAL;
 }
 
+/* Return the directory's quota project, or 0 if it has none. */
+static uint64_t quota_project(const char *dir) {
+    struct fsxattr attr = {0};
+    const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    const bool known = ioctl(fd, FS_IOC_FSGETXATTR, &attr) == 0;
+    (void)close(fd);
+    return known ? attr.fsx_projid : 0;
+}
+
 uint64_t place_disk_id(struct place *p) {
     char boot_id[64];
     struct stat st;
@@ -75,7 +90,7 @@ uint64_t place_disk_id(struct place *p) {
     if (file == NULL)
         return p->disk_id;
     if (fgets(boot_id, sizeof boot_id, file) && stat(p->dir, &st) == 0)
-        p->disk_id = tc_hash64(tc_slice_str(boot_id), st.st_dev);
+        p->disk_id = tc_hash64(tc_slice_str(boot_id), st.st_dev) + quota_project(p->dir);
     (void)fclose(file);
     return p->disk_id;
 }

@@ -32,7 +32,8 @@ uint32_t place_count(const struct storage_options *o, const char *data);
 TC_MUST_USE tc_err place_of(const struct storage_options *o, const struct daemon *d,
                             uint32_t number, struct place *ret);
 /* Return a number that is equal for stores on one file system of one machine, also across
- * containers, or 0 if it cannot be determined. The directory must exist. The result is cached. */
+ * containers, or 0 if it cannot be determined. Each quota project counts as a file system. The
+ * directory must exist. The result is cached. */
 uint64_t place_disk_id(struct place *p);
 
 #endif
