@@ -41,8 +41,8 @@
       "provisioned throughput of all tables and global indexes, in read units per second; a "      \
       "write unit counts as three")                                                                \
     X(GAUGE, zone_down_capacity_units, "", "",                                                     \
-      "estimated read units per second that the stores can serve without the largest zone; 0 "     \
-      "until requests have kept a store busy")                                                     \
+      "estimated read units per second that the stores can serve without the largest zone, "       \
+      "and at most those of the leader zone; 0 until requests have kept a store busy")             \
     X(GAUGE, table_items, "", "table",                                                             \
       "items in the table, as reported by its partitions' leaders")                                \
     X(GAUGE, table_bytes, "bytes", "table", "total size of the table's items")                     \

@@ -237,7 +237,7 @@ static void warn_of_overprovisioning(struct status *s) {
         status_add(s, false, &excess,
                    "tables and indexes are provisioned for %.0f read units per second, which is "
                    "%.0f (%.0f %%) more than the estimated %.0f that the cluster can serve with "
-                   "one zone down; a write unit counts as three read units",
+                   "one zone down or from its leader zone; a write unit counts as three read units",
                    provisioned, provisioned - capacity, (provisioned / capacity - 1) * 100,
                    capacity);
 }

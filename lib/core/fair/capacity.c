@@ -3,6 +3,10 @@
 #include "base/minmax.h"
 #include "base/sort.h"
 
+enum {
+    GROUP_ZONES = 3, /* zones in which a group has replicas */
+};
+
 static void end_window(struct fair_capacity *c) {
     const uint64_t busy_ms = min_u64(c->busy_ns / 1000000, c->window_ms);
     if (busy_ms > 0 && c->served_mu / c->window_ms >= FAIR_CAPACITY_UNITS_MIN) {
@@ -37,13 +41,18 @@ static int by_zone(const void *a, const void *b) {
 }
 
 uint64_t fair_capacity_zone_down(struct fair_capacity_store *stores, size_t count) {
-    uint64_t best_units = 0, largest_zone = 0;
+    uint64_t best_units = 0, largest_zone = 0, zones = 0, leading = 0;
     tc_sort(stores, count, sizeof *stores, by_zone);
     for (size_t i = 0, first = 0; i < count; i++) {
         if (!tc_slice_eq(stores[i].zone, stores[first].zone))
             first = i;
+        zones += first == i;
+        leading += stores[i].in_leader_zone;
         largest_zone = max_u64(largest_zone, i - first + 1);
         best_units = max_u64(best_units, stores[i].units);
     }
-    return best_units * (count - largest_zone);
+    const uint64_t units = best_units * (count - largest_zone);
+    /* The leader zone leads the groups that have a replica in it, with another zone down. */
+    const uint64_t led_units = best_units * leading * max_u64(zones - 1, GROUP_ZONES) / GROUP_ZONES;
+    return leading > 0 ? min_u64(units, led_units) : units;
 }

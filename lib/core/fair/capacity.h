@@ -44,11 +44,13 @@ uint64_t fair_capacity_units(const struct fair_capacity *c);
 struct fair_capacity_store {
     struct tc_slice zone;
     uint64_t units; /* its fair_capacity_units */
+    bool in_leader_zone;
 };
 
 /* Return the units per second that the stores can serve without their largest zone, or 0 if that is
  * unknown. Every store counts as much as the best one, because a store that leads few groups cannot
- * measure its own capacity. Reorders `stores`. */
+ * measure its own capacity. The result is at most what a preferred leader zone can serve. Reorders
+ * `stores`. */
 uint64_t fair_capacity_zone_down(struct fair_capacity_store *stores, size_t count);
 
 #endif

@@ -136,7 +136,8 @@ static uint64_t zone_down_capacity(const struct shell_view *v) {
     for (uint32_t i = 0; i < v->snapshot.node_count; i++)
         if (!v->nodes[i].draining && v->nodes[i].zone.len > 0)
             stores[count++] = (struct fair_capacity_store){
-                v->nodes[i].zone, v->reports[i] ? v->reports[i]->capacity_units : 0};
+                v->nodes[i].zone, v->reports[i] ? v->reports[i]->capacity_units : 0,
+                v->nodes[i].in_leader_zone};
     uint64_t units = fair_capacity_zone_down(stores, count);
     free(stores);
     return units;

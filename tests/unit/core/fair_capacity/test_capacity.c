@@ -51,6 +51,9 @@ static void the_largest_zone_is_left_out(void **state) {
     stores[0].units = 4000;
     stores[3].units = 50000;
     assert_int_equal(fair_capacity_zone_down(stores, 6), 150000);
+    stores[0].in_leader_zone = stores[1].in_leader_zone =
+        true; /* zone a, now that they are sorted */
+    assert_int_equal(fair_capacity_zone_down(stores, 6), 100000);
 }
 
 int main(void) {
