@@ -148,7 +148,7 @@ static void log_halt(struct autoadmin *a, const struct autoadmin_halt *halt, boo
 static void check_leader_zone(struct autoadmin *a, const struct shell_view *v) {
     if (v->directory == NULL)
         return;
-    bool unknown = plan_leader_zone_is_unknown(&a->observer.leader_zone, &v->snapshot);
+    bool unknown = plan_leader_zone_is_unknown(a->observer.leader_zone, &v->snapshot);
     if (unknown && !a->leader_zone_unknown)
         DAEMON_ERROR(
             a->daemon.log,
@@ -356,7 +356,7 @@ static uint64_t pause_ms(const struct autoadmin *a, uint64_t now_ns) {
 void shell_round_init(struct autoadmin *a) {
     a->observer =
         (struct shell_observer){.system = &a->system, .metrics = &a->metrics, .log = a->daemon.log};
-    a->observer.leader_zone.name = tc_slice_str(a->options.leader_zone);
+    a->observer.leader_zone = tc_slice_str(a->options.leader_zone);
     model_init(&a->observer.model);
 }
 

@@ -338,6 +338,6 @@ void plan_heal(const struct plan_snapshot *s, struct plan_out *out) {
             plan_need(&h, &s->groups[i], (enum need_type)type);
     plan__rebalance(&h);
     /* A node may stay unreachable, and a group blocked, for longer than a disk takes to fill. */
-    if (!h.evened && s->rest.waiting == 0)
+    if (!h.evened)
         plan__relieve_disks(&h);
 }

@@ -9,7 +9,7 @@
  *   3. Move a replica on request.
  *   4. Move leaderships, and then replicas, off a draining node.
  *   5. Separate two replicas that share a zone although a third zone is available.
- *   6. If there is nothing else to do, balance leaderships by load. If that does not help, move
+ *   6. If no group waits for a change, balance leaderships by load. If that does not help, move
  *      replicas within their zones, one at a time. Balancing never gives leadership to a node that
  *      has just started. It also skips any node with a broken link to another node, because one-way
  *      packet loss is no reason for an election.

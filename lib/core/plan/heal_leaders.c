@@ -273,13 +273,14 @@ static void follow_leader_zone(struct plan_round *h, uint32_t limit) {
     }
 }
 
-/* A large cluster is rarely at rest, so its leaders are balanced beside a few other changes. */
+/* Copies can go on for hours, so leaders are balanced beside them. In a large cluster, a few
+ * changes may also start in the same round. */
 static void balance(struct plan_round *h, uint32_t share) {
     if (!nodes_allow_balancing(h->s) || h->out->waiting_count > 0)
         return;
     bool at_rest = h->needs + h->changes == 0;
-    bool moved = h->s->transferring || (h->needs + h->changes <= share &&
-                                        balance_leaders(h, PLAN_TRANSFERS_MAX + share) > 0);
+    bool moved = h->s->transferring ||
+                 (h->needs <= share && balance_leaders(h, PLAN_TRANSFERS_MAX + share) > 0);
     if (at_rest && !moved)
         plan__spread_replicas(h);
     plan__even_replicas(h);

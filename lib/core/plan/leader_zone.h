@@ -14,17 +14,11 @@ enum {
     PLAN_ZONE_TRANSFERS_MAX = 32, /* per round, plus one per PLAN_TRANSFERS_SHARE groups */
 };
 
-/* Set `name` in a zeroed struct. */
-struct plan_leader_zone {
-    struct tc_slice name; /* empty: no zone is preferred */
-    /* When a node's wait ends, by the hash of its name. Nodes that collide wait for each other. */
-    uint64_t steady_ns[PLAN_NODES_MAX];
-};
-
-/* Set `in_leader_zone` and `attracts_leaders` of the nodes. Call this after each poll of them. */
-void plan_leader_zone_mark(struct plan_leader_zone *z, struct plan_node *nodes, uint32_t count,
+/* Set the node's `in_leader_zone` and `attracts_leaders`. Call this after each poll. `zone` is
+ * empty if none is preferred. The caller keeps *steady_ns for each node, starting at 0. */
+void plan_leader_zone_mark(struct tc_slice zone, struct plan_node *n, uint64_t *steady_ns,
                            uint64_t now_ns);
 /* Return true if a zone is preferred, but none of the marked nodes, reachable or not, is in it. */
-bool plan_leader_zone_is_unknown(const struct plan_leader_zone *z, const struct plan_snapshot *s);
+bool plan_leader_zone_is_unknown(struct tc_slice zone, const struct plan_snapshot *s);
 
 #endif

@@ -98,7 +98,8 @@ struct plan_node {
     uint32_t busy;       /* utilization over the last minute, in permille */
     uint64_t disk_bytes; /* the size of its file system; 0 if not reported */
     uint64_t free_bytes;
-    uint64_t disk_id; /* equal for stores that share a file system; 0: unknown */
+    uint64_t grown_bytes; /* see plan_disk_note */
+    uint64_t disk_id;     /* equal for stores that share a file system; 0: unknown */
     struct plan_holdings holdings;
     struct plan_node_rest rest;
 };

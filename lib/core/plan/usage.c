@@ -1,6 +1,7 @@
 /* Sums up the space and weight of each node, disk and zone. */
 #include "core/plan/usage.h"
 
+#include "base/minmax.h"
 #include "core/plan/balance.h"
 #include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
@@ -13,6 +14,30 @@ double plan_disk_share(const struct plan_node *n, uint64_t bytes) {
 
 double plan_disk_used(const struct plan_node *n) {
     return n->free_bytes < n->disk_bytes ? plan_disk_share(n, n->disk_bytes - n->free_bytes) : 0;
+}
+
+static void note_deletions(struct plan_disk_history *h, uint64_t used, uint64_t now_ns) {
+    const uint64_t freed = h->used_bytes - min_u64(used, h->used_bytes);
+    const uint64_t due = h->deleted_bytes + (now_ns < h->freed_ns ? h->unfreed_bytes : 0);
+    if (h->deleted_bytes > 0)
+        h->freed_ns = now_ns + PLAN_FREE_MS * UINT64_C(1000000);
+    h->unfreed_bytes = due - min_u64(freed, due);
+    h->deleted_bytes = 0;
+    h->used_bytes = used;
+}
+
+void plan_disk_note(struct plan_disk_history *h, struct plan_node *n, uint64_t now_ns) {
+    if (n->disk_bytes == 0)
+        return;
+    const uint64_t used = n->disk_bytes - min_u64(n->free_bytes, n->disk_bytes);
+    note_deletions(h, used, now_ns);
+    if (now_ns >= h->end_ns) {
+        h->previous = h->end_ns ? h->current : used;
+        h->current = used;
+        h->end_ns = now_ns + PLAN_GROWTH_MS * UINT64_C(1000000);
+    }
+    h->current = min_u64(h->current, used);
+    n->grown_bytes = used - min_u64(h->current, h->previous);
 }
 
 double plan_weight(uint32_t replica_count, uint64_t provisioned) {
@@ -62,6 +87,7 @@ static void add_node(struct plan_usage *u, uint16_t *slots, uint32_t node) {
         return;
     join_zone(u, node);
     u->nodes[node].disk = find_disk(u, slots, node);
+    u->nodes[u->nodes[node].disk].disk_replicas += n->replica_count;
     struct plan_range *space = &u->nodes[u->nodes[node].disk].space;
     space->low -= plan_disk_share(n, held->leaving_bytes);
     space->high += plan_disk_share(n, held->arriving_bytes);

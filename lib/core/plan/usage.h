@@ -14,6 +14,8 @@
  * disk. A node that does not report its disk's size takes no part in 1 and 3, and neither does a
  * replica below PLAN_SMALL_BYTES. Moves in progress count against further moves: a source is judged
  * without the replicas that may be leaving it, and a target with those that it is receiving.
+ * A source is also judged without its recent growth, since compactions and splits take space only
+ * for a while.
  *
  * The module does no I/O. The snapshot must outlive the struct.
  */
@@ -28,6 +30,8 @@ enum {
     PLAN_SMALL_BYTES = 1 << 20, /* a smaller replica counts as taking no space */
     PLAN_BUSIER = 20,           /* percentage by which an overloaded node exceeds the average */
     PLAN_RELIEF_MIN = 20,       /* utilization, in permille, that a move for load must shift */
+    PLAN_GROWTH_MS = 600000,    /* growth is recent for one to two of these periods */
+    PLAN_FREE_MS = 5000,        /* time in which the space of a deleted replica is freed */
 };
 
 enum plan_reason {
@@ -62,6 +66,7 @@ struct plan_node_usage {
     uint32_t zone;           /* PLAN_NODE_NONE if the node is unreachable or draining */
     uint32_t next;           /* in its zone, or PLAN_NODE_NONE */
     uint32_t disk;           /* the node whose `space` describes this node's disk */
+    uint32_t disk_replicas;  /* on that disk; kept with `space` */
     struct plan_range space; /* in permille */
     struct plan_range weight;
     uint64_t work; /* the sum of plan_replica_weight over its replicas */
@@ -75,8 +80,20 @@ struct plan_usage {
     struct plan_node_usage nodes[PLAN_NODES_MAX];
 };
 
+/* What one sample of a disk's usage does not show. A zeroed struct is ready for use. */
+struct plan_disk_history {
+    uint64_t used_bytes;        /* in the last sample */
+    uint64_t current, previous; /* the fewest bytes in use in each of two periods */
+    uint64_t end_ns;            /* of the current period */
+    uint64_t deleted_bytes;     /* the caller adds each replica that the node stops reporting */
+    uint64_t unfreed_bytes;     /* of those, what is still in use; it belongs in `leaving_bytes` */
+    uint64_t freed_ns;          /* when that is no longer expected to be freed */
+};
+
 /* ---- usage.c */
 
+/* Record the node's disk usage, and set n->grown_bytes to its excess over the recent minimum. */
+void plan_disk_note(struct plan_disk_history *h, struct plan_node *n, uint64_t now_ns);
 void plan_usage_init(struct plan_usage *u, const struct plan_snapshot *s);
 /* Count a move that has been planned. c->from may be PLAN_NODE_NONE. */
 void plan_usage_add(struct plan_usage *u, const struct plan_cargo *c, uint32_t to);

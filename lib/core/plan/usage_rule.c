@@ -1,4 +1,5 @@
 /* Decides whether there is a reason for a move. usage.h states the rule. */
+#include "base/minmax.h"
 #include "core/plan/balance.h"
 #include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
@@ -9,6 +10,7 @@ enum {
     WEIGHT_SLACK = 32 * PLAN_GROUP_LOAD,
     /* Permille of a disk. Less urgent moves keep this distance from a reason to move for space. */
     SPACE_MARGIN = PLAN_SPACE_TOLERANCE / 3,
+    LOAD_MARGIN = PLAN_BUSY / 10, /* likewise for utilization */
 };
 
 /* One quantity on the two nodes of a move. */
@@ -64,10 +66,28 @@ static bool is_space_uneven(const struct plan_zone_usage *z, double from, double
            (!z->copying || (from > z->mean_space && to < z->mean_space));
 }
 
+/* Return the usage without recent growth. A node that already rejects replicas cannot wait. */
+static double lasting_space(const struct plan_usage *u, uint32_t node) {
+    const struct plan_node *disk = &u->s->nodes[u->nodes[node].disk];
+    return plan_usage_space(u, node).low -
+           (disk->full ? 0 : plan_disk_share(disk, disk->grown_bytes));
+}
+
+/* Moving replicas far below their disk's average size would shift much weight and little space, and
+ * they would then move back for weight. A nearly full disk needs even that space. */
+static bool frees_enough(const struct plan_usage *u, const struct plan_cargo *c) {
+    const struct plan_node *n = &u->s->nodes[c->from];
+    const double share = plan_disk_share(n, c->bytes);
+    return n->leads_not || share >= 1 ||
+           share * u->nodes[u->nodes[c->from].disk].disk_replicas * PLAN_EVEN_SHARE >=
+               plan_disk_used(n);
+}
+
 static bool evens_space(const struct plan_usage *u, const struct plan_cargo *c, uint32_t to) {
     const struct shift x = space_shift(u, c, to);
     return shifts_space(u, c, to) && has_size(u, to) &&
-           is_space_uneven(zone_of(u, to), x.from, x.to) && narrows(x);
+           is_space_uneven(zone_of(u, to), lasting_space(u, c->from), x.to) && narrows(x) &&
+           frees_enough(u, c);
 }
 
 /* Return true if the move could give either disk a reason for a move in the other direction. */
@@ -82,14 +102,19 @@ static bool upsets_space(const struct plan_usage *u, const struct plan_cargo *c,
 
 /* ---- measured load */
 
-/* Return true if the move would add noticeable load to a node that is nearly overloaded. */
+/* Return the utilization that this work causes, judging by the replicas that the node has now. */
+static double cost_on(const struct plan_usage *u, uint32_t node, uint64_t work) {
+    return u->s->nodes[node].busy * (double)work / (double)max_u64(u->nodes[node].work, work);
+}
+
+/* Return true if the move would add noticeable load, and leave the target nearly overloaded and
+ * busier than the source is now. */
 static bool upsets_load(const struct plan_usage *u, const struct plan_cargo *c, uint32_t to) {
-    const double work = (double)plan_replica_weight(c->load, /* leader= */ false);
-    const double busy = u->s->nodes[to].busy;
-    const double part = busy * work / ((double)u->nodes[to].work + work);
-    return (c->load > 0 || 2 * part >= PLAN_RELIEF_MIN) && busy + part >= PLAN_BUSY &&
-           busy > u->s->nodes[c->from].busy &&
-           (busy + part) * 200 > u->mean_busy * (200 + PLAN_BUSIER);
+    const uint64_t work = plan_replica_weight(c->load, u->s->nodes[to].in_leader_zone);
+    const double here = cost_on(u, c->from, work), there = cost_on(u, to, work);
+    const double part = here > there ? here : there, after = u->s->nodes[to].busy + part;
+    return (c->load > 0 || 2 * part >= PLAN_RELIEF_MIN) && after >= PLAN_BUSY - LOAD_MARGIN &&
+           after > u->s->nodes[c->from].busy && after * 200 > u->mean_busy * (200 + PLAN_BUSIER);
 }
 
 /* ---- weight */
@@ -102,12 +127,23 @@ static bool is_weight_uneven(const struct plan_zone_usage *z, double from, doubl
             (in_use && 2 * to < z->mean_weight));
 }
 
+/* Moves for space make the node with the larger disk the heavier one. That is no reason to move
+ * data back, unless it has twice the weight that the sizes explain. */
+static bool size_explains_weight(const struct plan_usage *u, const struct plan_cargo *c,
+                                 uint32_t to) {
+    const uint64_t here = u->s->nodes[c->from].disk_bytes, there = u->s->nodes[to].disk_bytes;
+    return shifts_space(u, c, to) && has_size(u, to) && here > there + there / PLAN_EVEN_SHARE &&
+           u->nodes[c->from].weight.low / (double)here <
+               2 * u->nodes[to].weight.high / (double)there;
+}
+
 static bool evens_weight(const struct plan_usage *u, const struct plan_cargo *c, uint32_t to) {
     const double here = u->nodes[c->from].weight.low, there = u->nodes[to].weight.high;
     const double weight = plan_weight(1, c->provisioned);
     const bool in_use =
         c->bytes >= PLAN_SMALL_BYTES || c->load > 0 || c->provisioned >= PLAN_GROUP_LOAD;
     return is_weight_uneven(zone_of(u, to), here, there, in_use) &&
+           !size_explains_weight(u, c, to) &&
            narrows((struct shift){here, there, here - weight, there + weight});
 }
 
@@ -117,7 +153,7 @@ enum plan_reason plan_usage_excess(const struct plan_usage *u, uint32_t node) {
     if (u->nodes[node].zone == PLAN_NODE_NONE)
         return PLAN_FOR_NOTHING;
     const struct plan_zone_usage *z = zone_of(u, node);
-    const double space = plan_usage_space(u, node).low;
+    const double space = lasting_space(u, node);
     if (is_space_uneven(z, space, z->emptiest))
         return space >= PLAN_FILLING ? PLAN_FOR_FILLING : PLAN_FOR_SPACE;
     return is_weight_uneven(z, u->nodes[node].weight.low, z->lightest, /* in_use= */ true)
@@ -131,7 +167,7 @@ enum plan_reason plan_usage_reason(const struct plan_usage *u, const struct plan
     if (!(for_space || evens_weight(u, c, to)) || !plan__accepts_replicas(u->s, to) ||
         plan_usage_overfills(u, c, to))
         return PLAN_FOR_NOTHING;
-    if (for_space && plan_usage_space(u, c->from).low >= PLAN_FILLING)
+    if (for_space && lasting_space(u, c->from) >= PLAN_FILLING)
         return PLAN_FOR_FILLING;
     if (upsets_load(u, c, to))
         return PLAN_FOR_NOTHING;

@@ -122,6 +122,8 @@ struct model_node {
     bool forgotten; /* its replicas must be removed before its census is applied */
     struct plan_node_rest totals;
     struct plan_holdings holdings;
+    struct plan_disk_history disk;
+    uint64_t steady_ns; /* see plan_leader_zone_mark */
 };
 
 /* Byte strings that many placement records have in common. */

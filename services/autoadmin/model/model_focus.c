@@ -199,8 +199,7 @@ static unsigned relief_by(const struct model *m, const struct model_group *g,
 
 static void take_for_load(struct model *m, const uint8_t *excess, struct model_focus *f) {
     uint32_t share = m->totals.groups / PLAN_TRANSFERS_SHARE;
-    uint64_t wanted =
-        m->totals.changing > share ? 0 : min_u64(CANDIDATES_MIN + 2 * share, PLAN_ACTIONS_MAX);
+    uint64_t wanted = min_u64(CANDIDATES_MIN + 2 * share, PLAN_ACTIONS_MAX);
     for (uint32_t n = 0; n < m->group_end && n < SEARCH_MAX && wanted > 0; n++) {
         m->balance_at = (m->balance_at + 1) % m->group_end;
         if (relief_by(m, &m->groups[m->balance_at], excess) == 0)
@@ -253,9 +252,7 @@ static void take_for_reason(struct model *m, const struct plan_usage *usage,
 static void take_candidates(struct model *m, const struct plan_snapshot *s, struct model_focus *f) {
     uint8_t excess[PLAN_NODES_MAX];
     struct plan_usage usage;
-    if (m->totals.waiting > 0)
-        return;
-    const bool balancing = plan_find_excess(s, excess);
+    const bool balancing = m->totals.waiting == 0 && plan_find_excess(s, excess);
     if (balancing)
         take_for_load(m, excess, f);
     if (m->totals.changing >= s->pace.changes_max)
@@ -279,8 +276,10 @@ static void copy_totals(const struct model *m, struct plan_node *nodes) {
 }
 
 static void copy_holdings(const struct model *m, struct plan_node *nodes) {
-    for (uint32_t i = 0; i < m->node_count; i++)
+    for (uint32_t i = 0; i < m->node_count; i++) {
         nodes[i].holdings = m->nodes[i].holdings;
+        nodes[i].holdings.leaving_bytes += m->nodes[i].disk.unfreed_bytes;
+    }
 }
 
 void model_focus_begin(struct model *m, const struct model_focus_request *q,

@@ -43,6 +43,9 @@ static void set_replica(struct model *m, struct model_group *g, uint16_t node,
         replicas_of(g)[at] = (struct model_replica){.node = node};
         n->replica_count++;
     }
+    const struct model_replica *leader = model__leader(m, g);
+    if (state.flags == 0 && !n->forgotten && leader)
+        n->disk.deleted_bytes += model__bytes(leader);
     n->sum += census_hash(g->id, state) - census_hash(g->id, replicas_of(g)[at].state);
     replicas_of(g)[at].state = state;
     if (state.flags == 0) {

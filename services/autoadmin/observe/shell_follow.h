@@ -23,7 +23,7 @@ enum {
 /* The model, and what is needed to update it. */
 struct shell_observer {
     struct model model;
-    struct plan_leader_zone leader_zone;
+    struct tc_slice leader_zone; /* empty: no zone is preferred */
     struct catalog *system;
     const struct autoadmin_metrics *metrics;
     struct daemon_log *log;

@@ -85,10 +85,13 @@ static bool is_system_group_reported(const struct shell_view *v) {
 static void add_nodes(struct shell_view *v, struct shell_observer *o,
                       const struct shell_limits *limits, uint64_t now_ns) {
     shell_view_add_nodes(v, o->system, limits);
-    plan_leader_zone_mark(&o->leader_zone, v->nodes, v->snapshot.node_count, now_ns);
-    for (uint32_t i = 0; i < v->snapshot.node_count; i++)
+    for (uint32_t i = 0; i < v->snapshot.node_count; i++) {
+        struct model_node *kept = &v->model->nodes[i];
+        plan_leader_zone_mark(o->leader_zone, &v->nodes[i], &kept->steady_ns, now_ns);
+        plan_disk_note(&kept->disk, &v->nodes[i], now_ns);
         if (v->reports[i])
-            v->nodes[i].replica_count = v->model->nodes[i].replica_count;
+            v->nodes[i].replica_count = kept->replica_count;
+    }
 }
 
 void shell_view_init(struct shell_view *v, struct shell_observer *o,

@@ -22,6 +22,15 @@ add_test(NAME sim_scale_leader_zone COMMAND tercet-sim-scale --stores 16 --group
     --new-partitions 40 --copy-ms 100 --load 40 --leader-zone zone-a)
 set_tests_properties(sim_scale_leader_zone PROPERTIES LABELS sim TIMEOUT 300)
 
+# Copies take less time than freeing the space of the old replicas.
+add_test(NAME sim_scale_skewed_fast COMMAND tercet-sim-scale --skewed --stores 24 --groups 1000
+    --new-stores 4 --load 40 --copy-ms 100 --new-partitions 1)
+set_tests_properties(sim_scale_skewed_fast PROPERTIES LABELS sim TIMEOUT 300)
+
+add_test(NAME sim_scale_skewed_leader_zone COMMAND tercet-sim-scale --skewed --stores 24
+    --groups 1000 --new-stores 4 --load 40 --copy-ms 100 --new-partitions 1 --leader-zone zone-a)
+set_tests_properties(sim_scale_skewed_leader_zone PROPERTIES LABELS sim TIMEOUT 300)
+
 # A load just below one step of the census is where the census and the reports differ most. Only
 # some placements let that move leaderships back and forth.
 foreach(seed RANGE 1 8)

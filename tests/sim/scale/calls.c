@@ -174,6 +174,7 @@ static tc_err transfer(uint32_t store, const void *message, struct tc_buf *out) 
     world.transferred_ns = world.now_ns;
     groups_lead((uint32_t)request->group_id, position);
     world.counts.transfers++;
+    world.counts.handovers += stores_in_leader_zone(store);
     world.acted_ns = world.now_ns;
     return TC_OK;
 }

@@ -37,6 +37,7 @@ void disks_vary(void) {
 void disks_note_move(struct group *g, uint32_t from, uint32_t to) {
     uint16_t *left = &g->left[world.stores[from].zone[strlen("zone-")] - 'a'];
     world.counts.moved_bytes += g->bytes;
+    world.counts.zone_moves += stores_in_leader_zone(from);
     if (*left == to + 1)
         fprintf(stderr,
                 "a replica of %llu MB returns from %u permille and %zu replicas to %u and %zu\n",

@@ -317,6 +317,10 @@ void stores_add(uint32_t zone) {
     memcpy(world.directory[number].uuid, s->uuid, sizeof s->uuid);
 }
 
+bool stores_in_leader_zone(uint32_t store) {
+    return strcmp(world.stores[store].zone, world.autoadmin.options.leader_zone) == 0;
+}
+
 uint32_t stores_find(const char *name_or_addr) {
     return (uint32_t)strtoul(strchr(name_or_addr, '-') + 1, NULL, 10);
 }

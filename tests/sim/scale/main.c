@@ -215,6 +215,8 @@ static void print_phase(const struct phase *p) {
                    {"usage_min", usage[0]},
                    {"usage_max", usage[1]},
                    {"transfers", b->transfers - a->transfers},
+                   {"zone_moves", b->zone_moves - a->zone_moves},
+                   {"handovers", b->handovers - a->handovers},
                    {"requests", b->requests - a->requests},
                    {"stale", b->stale - a->stale}};
     for (size_t i = 0; i < sizeof figures / sizeof figures[0]; i++)
@@ -226,6 +228,14 @@ static void print_phase(const struct phase *p) {
 
 static bool prefers_zone(void) {
     return world.autoadmin.options.leader_zone[0] != 0;
+}
+
+/* Let replicas and the growth of disks count as old, so that no wait hides a move. */
+static void end_waits(void) {
+    struct model *m = &world.autoadmin.observer.model;
+    world.aged_s = world.now_ns / SECOND_NS;
+    for (uint32_t i = 0; i < m->node_count; i++)
+        m->nodes[i].disk.end_ns = 0;
 }
 
 /* Run until the cluster is at rest. Return what has happened meanwhile. */
@@ -244,14 +254,18 @@ static struct counts run_phase(const char *name) {
         if (world.now_ns > max_u64(p.healthy_ns, world.acted_ns) + QUIET_S / 2 * SECOND_NS)
             world.lose_one_in = 0;
         if (world.skewed && world.now_ns > world.acted_ns + QUIET_S / 4 * SECOND_NS)
-            world.aged_s = world.now_ns / SECOND_NS;
-        if (world.counts.transfers - p.before.transfers > world.group_end)
+            end_waits();
+        /* A leadership leaves the leader zone for each move there, and then returns. */
+        if (world.counts.transfers - p.before.transfers >
+            world.group_end + 2 * (world.counts.handovers - p.before.handovers))
             world_fail("leaderships move back and forth in the phase \"%s\"", name);
         if (step == PHASE_S_MAX)
             world_fail("the phase \"%s\" does not end", name);
     }
     check_at_rest();
     print_phase(&p);
+    if (world.counts.handovers - p.before.handovers > world.counts.zone_moves - p.before.zone_moves)
+        world_fail("leaderships leave the leader zone without a move in the phase \"%s\"", name);
     return (struct counts){.copies = world.counts.copies - p.before.copies,
                            .moves = world.counts.moves - p.before.moves,
                            .returns = world.counts.returns - p.before.returns};

@@ -102,8 +102,10 @@ struct counts {
     uint64_t moved_bytes;
     uint64_t returns; /* moves back to the store that the group had left */
     uint64_t transfers;
-    uint64_t requests; /* routed */
-    uint64_t stale;    /* those for which the router's cache had the wrong leader */
+    uint64_t zone_moves; /* moves within the leader zone */
+    uint64_t handovers;  /* transfers out of the leader zone */
+    uint64_t requests;   /* routed */
+    uint64_t stale;      /* those for which the router's cache had the wrong leader */
 };
 
 struct world {
@@ -153,6 +155,7 @@ _Noreturn void world_fail(const char *format, ...) __attribute__((format(printf,
 void stores_add(uint32_t zone);
 /* Stop a store for good. */
 void stores_lose(uint32_t store);
+bool stores_in_leader_zone(uint32_t store);
 /* Return the store with this name or address. */
 uint32_t stores_find(const char *name_or_addr);
 /* Create one replica, and the group with it if it is the first. */

@@ -167,6 +167,19 @@ static void a_draining_node_queues_its_groups_in_turns(void **state) {
     assert_int_equal(s.rest.waiting, 0);
 }
 
+static void a_filling_disk_is_examined_while_groups_wait(void **state) {
+    (void)state;
+    nodes[0].draining = true;
+    nodes[4].zone = nodes[2].zone;
+    nodes[2].disk_bytes = nodes[4].disk_bytes = nodes[4].free_bytes = 100 << 20;
+    set_state(1, 1, (struct census_state){.flags = LEADER, .size = census_size(1023 << 10)});
+    assert_int_equal(examine(false, 0), PLAN_ACTIONS_MAX);
+    nodes[2].free_bytes = nodes[2].disk_bytes;
+    const size_t without = examine(true, 0);
+    nodes[2].free_bytes = 0;
+    assert_int_equal(examine(true, 0), without + 1);
+}
+
 static void a_shared_zone_is_counted_and_examined_when_a_third_returns(void **state) {
     (void)state;
     for (uint32_t i = 0; i < NODES; i++)
@@ -261,6 +274,7 @@ int main(void) {
         TEST(a_survey_adds_the_tables_that_can_wait),
         TEST(the_pass_visits_every_table_at_a_limited_rate),
         TEST(a_draining_node_queues_its_groups_in_turns),
+        TEST(a_filling_disk_is_examined_while_groups_wait),
         TEST(a_shared_zone_is_counted_and_examined_when_a_third_returns),
         TEST(a_missed_change_is_detected_and_repaired),
         TEST(random_changes_leave_the_model_equal_to_the_nodes),

@@ -7,12 +7,14 @@ enum {
     STEADY_S = PLAN_STEADY_MS / 1000,
 };
 
-static struct plan_leader_zone zone;
+static struct tc_slice zone;
+static uint64_t steady_ns[NODES];
 static uint64_t now_ns;
 
 /* Zones a and b share the leaderships evenly. */
 static void prefer(const char *name) {
-    zone = (struct plan_leader_zone){.name = tc_slice_str(name)};
+    zone = tc_slice_str(name);
+    memset(steady_ns, 0, sizeof steady_ns);
     for (uint32_t i = 0; i < GROUPS; i++)
         set_group(i, i % 4, (i + 2) % 4, C1 + i % 2);
     s.group_count = s.partition_count = GROUPS;
@@ -22,7 +24,8 @@ static void prefer(const char *name) {
 static uint32_t run(uint32_t seconds) {
     uint32_t transfers = 0;
     for (; seconds > 0; seconds--, now_ns += 1000000000) {
-        plan_leader_zone_mark(&zone, nodes, NODES, now_ns);
+        for (uint32_t i = 0; i < NODES; i++)
+            plan_leader_zone_mark(zone, &nodes[i], &steady_ns[i], now_ns);
         plan_step(&s, &out);
         for (const struct plan_action *a = out.actions; a < out.actions + out.count; a++) {
             if (a->type != PLAN_TRANSFER)
@@ -119,12 +122,12 @@ static void an_unknown_zone_is_reported_and_ignored(void **state) {
     (void)state;
     prefer("C");
     run(100);
-    assert_true(plan_leader_zone_is_unknown(&zone, &s));
+    assert_true(plan_leader_zone_is_unknown(zone, &s));
     assert_in_range(led_by(C1), 1, GROUPS / 4);
     prefer("c");
     nodes[C1].alive = nodes[C2].alive = false;
     assert_int_equal(run(1), 0);
-    assert_false(plan_leader_zone_is_unknown(&zone, &s));
+    assert_false(plan_leader_zone_is_unknown(zone, &s));
 }
 
 int test_leader_zone(void) {

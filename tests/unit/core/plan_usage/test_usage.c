@@ -41,6 +41,11 @@ static void only_a_useful_replica_leaves_a_fuller_disk(void **state) {
     moves();
     replica.bytes = 8 * GB; /* B1 would become emptier than B2 was */
     nothing();
+    nodes[B1].replica_count = nodes[B2].replica_count = 100;
+    replica.bytes = GB / 100; /* a fiftieth of the average */
+    nothing();
+    nodes[B1].leads_not = true;
+    moves();
     replica.bytes = PLAN_SMALL_BYTES - 1;
     nothing();
 }
@@ -79,6 +84,7 @@ static void a_filling_disk_waits_only_for_its_group(void **state) {
     nothing();
     set_disk(B1, 81, 100);
     nodes[A2].alive = false;
+    s.rest.waiting = 1000;
     nodes[B2].busy = 900;
     moves();
     s.reshaped = &groups[0].group_id;
@@ -130,6 +136,69 @@ static void a_leader_moves_by_an_optional_request(void **state) {
     assert_null(out.blocked);
 }
 
+static void space_does_not_undo_a_move_for_load(void **state) {
+    (void)state;
+    for (int leads = 0; leads < 2; leads++) {
+        /* B2 was 520 permille busy before it gave this replica, a quarter of its work, to B1. */
+        set_usage(70, 10);
+        groups[0].load = 110;
+        nodes[B1].in_leader_zone = nodes[B2].in_leader_zone = leads;
+        nodes[B1].rest.replica_weight = 10000;
+        nodes[B2].rest.replica_weight = leads ? 3 * 390 : 390;
+        nodes[B1].busy = 420;
+        nodes[B2].busy = 390;
+        nothing();
+        nodes[B2].busy = 300;
+        moves();
+    }
+}
+
+static void only_lasting_growth_moves_replicas(void **state) {
+    (void)state;
+    const uint64_t period_ns = PLAN_GROWTH_MS * UINT64_C(1000000);
+    struct plan_disk_history history = {0};
+    set_usage(50, 50);
+    plan_disk_note(&history, &nodes[B1], 0);
+    set_usage(58, 50);
+    plan_disk_note(&history, &nodes[B1], period_ns);
+    nothing();
+    nodes[B1].full = true;
+    moves();
+    nodes[B1].full = false;
+    plan_disk_note(&history, &nodes[B1], 2 * period_ns);
+    moves();
+}
+
+static void weight_does_not_return_data_to_a_smaller_disk(void **state) {
+    (void)state;
+    set_usage(50, 50);
+    set_disk(B1, 400, 800);
+    nodes[B1].replica_count = 200;
+    nodes[B2].replica_count = 100;
+    nothing();
+    nodes[B2].replica_count = 40;
+    moves();
+}
+
+static void leaders_are_balanced_while_replicas_move(void **state) {
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++)
+        set_group(i, A1, B1, C1);
+    s.group_count = s.partition_count = 2;
+    s.rest.changing = s.pace.changes_max;
+    only(PLAN_TRANSFER);
+}
+
+static void a_deleted_replica_counts_until_its_space_is_freed(void **state) {
+    (void)state;
+    struct plan_disk_history history = {.used_bytes = 50 * GB, .deleted_bytes = 3 * GB};
+    set_usage(49, 0);
+    plan_disk_note(&history, &nodes[B1], 0);
+    assert_int_equal(history.unfreed_bytes, 2 * GB);
+    plan_disk_note(&history, &nodes[B1], PLAN_FREE_MS * UINT64_C(1000000));
+    assert_int_equal(history.unfreed_bytes, 0);
+}
+
 static uint32_t placed_in_zone_b(void) {
     struct plan_placer placer;
     uint32_t at[PLAN_REPLICAS_PER_GROUP];
@@ -162,6 +231,11 @@ int main(void) {
         TEST(no_move_creates_a_more_urgent_reason),
         TEST(weight_fills_a_new_node_and_spreads_throughput),
         TEST(a_leader_moves_by_an_optional_request),
+        TEST(space_does_not_undo_a_move_for_load),
+        TEST(only_lasting_growth_moves_replicas),
+        TEST(weight_does_not_return_data_to_a_smaller_disk),
+        TEST(leaders_are_balanced_while_replicas_move),
+        TEST(a_deleted_replica_counts_until_its_space_is_freed),
         TEST(new_groups_go_where_there_is_room),
     };
     return cmocka_run_group_tests_name("plan usage", tests, NULL, NULL);
