@@ -78,14 +78,14 @@ bool plan__pick_node(const struct plan_round *h, const struct plan_group *g,
                      const struct plan_member *leaving, bool paced, uint32_t *ret_node) {
     const struct plan_cargo cargo = plan__cargo(h->s, g, PLAN_NODE_NONE);
     uint32_t best_rank = UINT32_MAX;
-    double best_cost = 0;
+    int64_t best_cost = 0;
     for (uint32_t i = 0; i < h->s->node_count; i++) {
         if ((paced && h->incoming[i] >= h->s->pace.changes_per_node_max) ||
             !plan__fits(h, g, leaving, i))
             continue;
         const unsigned rank = rank_node(h, g, leaving, &cargo, i);
-        const double cost =
-            h->usage->nodes[i].weight.high / ((double)h->s->nodes[i].free_bytes + 1);
+        const int64_t cost = h->usage->nodes[i].weight.high * INT32_MAX /
+                             (int64_t)(h->s->nodes[i].free_bytes / PLAN_SMALL_BYTES + 1);
         if (rank > best_rank || (rank == best_rank && cost >= best_cost))
             continue;
         best_rank = rank;

@@ -38,7 +38,8 @@ static bool is_filling(const struct plan_node *n) {
  * replica keeps a burst of new tables, which use neither yet, from all going to one node. A disk of
  * unknown size counts as half full. */
 static uint64_t cost_of(const struct plan_node *n) {
-    const uint64_t used_percent = n->disk_bytes ? (uint64_t)plan_disk_used(n) / 10 : 50;
+    const uint64_t used_percent =
+        n->disk_bytes ? (uint64_t)plan_disk_used(n) / PLAN_PERMILLE / 10 : 50;
     const uint64_t weight = (uint64_t)plan_weight(n->replica_count + 1, n->holdings.provisioned);
     return weight * (n->busy > PLAN_BUSY ? n->busy : PLAN_BUSY) / (101 - used_percent);
 }

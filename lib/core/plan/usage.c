@@ -6,13 +6,18 @@
 #include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
 
-#include <float.h>
-
-double plan_disk_share(const struct plan_node *n, uint64_t bytes) {
-    return n->disk_bytes ? 1000 * (double)bytes / (double)n->disk_bytes : 0;
+/* Large values lose their low bits, so that the product cannot overflow. */
+static int64_t billionths(uint64_t part, uint64_t whole) {
+    for (; whole > UINT32_MAX; whole >>= 1)
+        part >>= 1;
+    return whole ? (int64_t)(min_u64(part, 2 * whole) * 1000 * PLAN_PERMILLE / whole) : 0;
 }
 
-double plan_disk_used(const struct plan_node *n) {
+int64_t plan_disk_share(const struct plan_node *n, uint64_t bytes) {
+    return billionths(bytes, n->disk_bytes);
+}
+
+int64_t plan_disk_used(const struct plan_node *n) {
     return n->free_bytes < n->disk_bytes ? plan_disk_share(n, n->disk_bytes - n->free_bytes) : 0;
 }
 
@@ -40,8 +45,8 @@ void plan_disk_note(struct plan_disk_history *h, struct plan_node *n, uint64_t n
     n->grown_bytes = used - min_u64(h->current, h->previous);
 }
 
-double plan_weight(uint32_t replica_count, uint64_t provisioned) {
-    return (double)replica_count * PLAN_GROUP_LOAD + (double)provisioned;
+int64_t plan_weight(uint32_t replica_count, uint64_t provisioned) {
+    return (int64_t)replica_count * PLAN_GROUP_LOAD + (int64_t)provisioned;
 }
 
 static void join_zone(struct plan_usage *u, uint32_t node) {
@@ -51,7 +56,7 @@ static void join_zone(struct plan_usage *u, uint32_t node) {
         z++;
     if (z == u->zone_count)
         u->zones[u->zone_count++] = (struct plan_zone_usage){
-            .first = PLAN_NODE_NONE, .emptiest = DBL_MAX, .lightest = DBL_MAX};
+            .first = PLAN_NODE_NONE, .emptiest = INT64_MAX / 2, .lightest = INT64_MAX / 2};
     u->nodes[node].zone = z;
     u->nodes[node].next = u->zones[z].first;
     u->zones[z].first = node;
@@ -76,12 +81,12 @@ static uint32_t find_disk(const struct plan_usage *u, uint16_t *slots, uint32_t 
 static void add_node(struct plan_usage *u, uint16_t *slots, uint32_t node) {
     const struct plan_node *n = &u->s->nodes[node];
     const struct plan_holdings *held = &n->holdings;
-    const double weight = plan_weight(n->replica_count, held->provisioned);
+    const int64_t weight = plan_weight(n->replica_count, held->provisioned);
     u->nodes[node] =
         (struct plan_node_usage){.zone = PLAN_NODE_NONE,
                                  .disk = node,
                                  .space = {plan_disk_used(n), plan_disk_used(n)},
-                                 .weight = {weight - (double)held->leaving_weight, weight},
+                                 .weight = {weight - (int64_t)held->leaving_weight, weight},
                                  .work = n->rest.replica_weight};
     if (!n->alive || n->draining)
         return;
@@ -115,20 +120,21 @@ static void note_extremes(const struct plan_usage *u, struct plan_zone_usage *z,
 }
 
 static void measure_zone(const struct plan_usage *u, struct plan_zone_usage *z) {
-    double size = 0, used = 0, weight = 0, count = 0;
+    uint64_t size = 0, used = 0;
+    int64_t weight = 0, count = 0;
     for (uint32_t i = z->first; i != PLAN_NODE_NONE; i = u->nodes[i].next) {
         const struct plan_node *n = &u->s->nodes[i];
         if (u->nodes[i].disk == i) {
-            size += (double)n->disk_bytes;
-            used += (double)n->disk_bytes * plan_disk_used(n);
+            size += n->disk_bytes;
+            used += n->disk_bytes - min_u64(n->free_bytes, n->disk_bytes);
         }
         weight += u->nodes[i].weight.high;
         count++;
         z->copying = z->copying || n->holdings.arriving_bytes >= PLAN_SMALL_BYTES;
         note_extremes(u, z, i);
     }
-    z->mean_space = size > 0 ? used / size : 0;
-    z->mean_weight = weight / count;
+    z->mean_space = billionths(used, size);
+    z->mean_weight = count > 0 ? weight / count : 0;
 }
 
 void plan_usage_init(struct plan_usage *u, const struct plan_snapshot *s) {
@@ -142,7 +148,7 @@ void plan_usage_init(struct plan_usage *u, const struct plan_snapshot *s) {
         busy += u->nodes[i].zone != PLAN_NODE_NONE ? s->nodes[i].busy : 0;
         count += u->nodes[i].zone != PLAN_NODE_NONE;
     }
-    u->mean_busy = count ? (double)busy / count : 0;
+    u->mean_busy = count ? (int64_t)busy / count : 0;
     for (uint32_t i = 0; i < s->group_count; i++)
         add_work(u, &s->groups[i]);
     for (uint32_t i = 0; i < u->zone_count; i++)

@@ -25,13 +25,14 @@
 #include "core/plan/plan.h"
 
 enum {
-    PLAN_FILLING = 800,         /* disk usage in permille; stores reject replicas from 850 */
-    PLAN_SPACE_TOLERANCE = 60,  /* permille by which the usage of two disks may differ */
-    PLAN_SMALL_BYTES = 1 << 20, /* a smaller replica counts as taking no space */
-    PLAN_BUSIER = 20,           /* percentage by which an overloaded node exceeds the average */
-    PLAN_RELIEF_MIN = 20,       /* utilization, in permille, that a move for load must shift */
-    PLAN_GROWTH_MS = 600000,    /* growth is recent for one to two of these periods */
-    PLAN_FREE_MS = 5000,        /* time in which the space of a deleted replica is freed */
+    PLAN_PERMILLE = 1000000,                   /* disk usage is in billionths */
+    PLAN_FILLING = 800 * PLAN_PERMILLE,        /* stores reject replicas from 850 */
+    PLAN_SPACE_TOLERANCE = 60 * PLAN_PERMILLE, /* by which the usage of two disks may differ */
+    PLAN_SMALL_BYTES = 1 << 20,                /* a smaller replica counts as taking no space */
+    PLAN_BUSIER = 20,        /* percentage by which an overloaded node exceeds the average */
+    PLAN_RELIEF_MIN = 20,    /* utilization, in permille, that a move for load must shift */
+    PLAN_GROWTH_MS = 600000, /* growth is recent for one to two of these periods */
+    PLAN_FREE_MS = 5000,     /* time in which the space of a deleted replica is freed */
 };
 
 enum plan_reason {
@@ -51,30 +52,30 @@ struct plan_cargo {
 
 /* A quantity, once everything that may leave has left, and once everything has arrived. */
 struct plan_range {
-    double low, high;
+    int64_t low, high;
 };
 
 struct plan_zone_usage {
     uint32_t first; /* node */
     bool copying;   /* a node is receiving a replica that takes space */
-    double mean_space, mean_weight;
-    double emptiest, lightest; /* among the nodes that accept replicas */
-    double fullest;
+    int64_t mean_space, mean_weight;
+    int64_t emptiest, lightest; /* among the nodes that accept replicas */
+    int64_t fullest;
 };
 
 struct plan_node_usage {
-    uint32_t zone;           /* PLAN_NODE_NONE if the node is unreachable or draining */
-    uint32_t next;           /* in its zone, or PLAN_NODE_NONE */
-    uint32_t disk;           /* the node whose `space` describes this node's disk */
-    uint32_t disk_replicas;  /* on that disk; kept with `space` */
-    struct plan_range space; /* in permille */
+    uint32_t zone;          /* PLAN_NODE_NONE if the node is unreachable or draining */
+    uint32_t next;          /* in its zone, or PLAN_NODE_NONE */
+    uint32_t disk;          /* the node whose `space` describes this node's disk */
+    uint32_t disk_replicas; /* on that disk; kept with `space` */
+    struct plan_range space;
     struct plan_range weight;
     uint64_t work; /* the sum of plan_replica_weight over its replicas */
 };
 
 struct plan_usage {
     const struct plan_snapshot *s;
-    double mean_busy;
+    int64_t mean_busy;
     uint32_t zone_count;
     struct plan_zone_usage zones[PLAN_NODES_MAX];
     struct plan_node_usage nodes[PLAN_NODES_MAX];
@@ -97,12 +98,12 @@ void plan_disk_note(struct plan_disk_history *h, struct plan_node *n, uint64_t n
 void plan_usage_init(struct plan_usage *u, const struct plan_snapshot *s);
 /* Count a move that has been planned. c->from may be PLAN_NODE_NONE. */
 void plan_usage_add(struct plan_usage *u, const struct plan_cargo *c, uint32_t to);
-/* Return the permille of the node's disk that these bytes take, or 0 if its size is unknown. */
-double plan_disk_share(const struct plan_node *n, uint64_t bytes);
-/* Return the permille of the node's disk that is used, or 0 if its size is unknown. */
-double plan_disk_used(const struct plan_node *n);
+/* Return the billionths of the node's disk that these bytes take, or 0 if its size is unknown. */
+int64_t plan_disk_share(const struct plan_node *n, uint64_t bytes);
+/* Return the billionths of the node's disk that are used, or 0 if its size is unknown. */
+int64_t plan_disk_used(const struct plan_node *n);
 /* Return the weight of a number of replicas with this provisioned throughput in total. */
-double plan_weight(uint32_t replica_count, uint64_t provisioned);
+int64_t plan_weight(uint32_t replica_count, uint64_t provisioned);
 
 /* ---- usage_rule.c */
 

@@ -8,15 +8,15 @@
 enum {
     /* Nodes may differ by this weight, plus 1 / PLAN_EVEN_SHARE of the mean. */
     WEIGHT_SLACK = 32 * PLAN_GROUP_LOAD,
-    /* Permille of a disk. Less urgent moves keep this distance from a reason to move for space. */
+    /* Less urgent moves keep this distance from a reason to move for space. */
     SPACE_MARGIN = PLAN_SPACE_TOLERANCE / 3,
     LOAD_MARGIN = PLAN_BUSY / 10, /* likewise for utilization */
 };
 
 /* One quantity on the two nodes of a move. */
 struct shift {
-    double from, to;
-    double from_after, to_after;
+    int64_t from, to;
+    int64_t from_after, to_after;
 };
 
 /* Neither node may pass the other's old value, which would make it the subject of further moves.
@@ -61,13 +61,13 @@ bool plan_usage_overfills(const struct plan_usage *u, const struct plan_cargo *c
 
 /* A replica that moves from above the mean to below it need not move again. Other moves are made
  * one at a time. They are needed if a disk that cannot be balanced distorts the mean. */
-static bool is_space_uneven(const struct plan_zone_usage *z, double from, double to) {
+static bool is_space_uneven(const struct plan_zone_usage *z, int64_t from, int64_t to) {
     return from - to > PLAN_SPACE_TOLERANCE &&
            (!z->copying || (from > z->mean_space && to < z->mean_space));
 }
 
 /* Return the usage without recent growth. A node that already rejects replicas cannot wait. */
-static double lasting_space(const struct plan_usage *u, uint32_t node) {
+static int64_t lasting_space(const struct plan_usage *u, uint32_t node) {
     const struct plan_node *disk = &u->s->nodes[u->nodes[node].disk];
     return plan_usage_space(u, node).low -
            (disk->full ? 0 : plan_disk_share(disk, disk->grown_bytes));
@@ -77,8 +77,8 @@ static double lasting_space(const struct plan_usage *u, uint32_t node) {
  * they would then move back for weight. A nearly full disk needs even that space. */
 static bool frees_enough(const struct plan_usage *u, const struct plan_cargo *c) {
     const struct plan_node *n = &u->s->nodes[c->from];
-    const double share = plan_disk_share(n, c->bytes);
-    return n->leads_not || share >= 1 ||
+    const int64_t share = plan_disk_share(n, c->bytes);
+    return n->leads_not || share >= PLAN_PERMILLE ||
            share * u->nodes[u->nodes[c->from].disk].disk_replicas * PLAN_EVEN_SHARE >=
                plan_disk_used(n);
 }
@@ -94,7 +94,7 @@ static bool evens_space(const struct plan_usage *u, const struct plan_cargo *c, 
 static bool upsets_space(const struct plan_usage *u, const struct plan_cargo *c, uint32_t to) {
     const struct plan_zone_usage *z = zone_of(u, to);
     const struct shift x = space_shift(u, c, to);
-    const double margin = z->fullest - z->emptiest > PLAN_SPACE_TOLERANCE ? 0 : SPACE_MARGIN;
+    const int64_t margin = z->fullest - z->emptiest > PLAN_SPACE_TOLERANCE ? 0 : SPACE_MARGIN;
     return shifts_space(u, c, to) &&
            (x.to_after > z->mean_space + margin ||
             (has_size(u, c->from) && x.from_after < z->mean_space - margin));
@@ -103,16 +103,16 @@ static bool upsets_space(const struct plan_usage *u, const struct plan_cargo *c,
 /* ---- measured load */
 
 /* Return the utilization that this work causes, judging by the replicas that the node has now. */
-static double cost_on(const struct plan_usage *u, uint32_t node, uint64_t work) {
-    return u->s->nodes[node].busy * (double)work / (double)max_u64(u->nodes[node].work, work);
+static int64_t cost_on(const struct plan_usage *u, uint32_t node, uint64_t work) {
+    return u->s->nodes[node].busy * (int64_t)work / (int64_t)max_u64(u->nodes[node].work, work);
 }
 
 /* Return true if the move would add noticeable load, and leave the target nearly overloaded and
  * busier than the source is now. */
 static bool upsets_load(const struct plan_usage *u, const struct plan_cargo *c, uint32_t to) {
     const uint64_t work = plan_replica_weight(c->load, u->s->nodes[to].in_leader_zone);
-    const double here = cost_on(u, c->from, work), there = cost_on(u, to, work);
-    const double part = here > there ? here : there, after = u->s->nodes[to].busy + part;
+    const int64_t here = cost_on(u, c->from, work), there = cost_on(u, to, work);
+    const int64_t part = here > there ? here : there, after = u->s->nodes[to].busy + part;
     return (c->load > 0 || 2 * part >= PLAN_RELIEF_MIN) && after >= PLAN_BUSY - LOAD_MARGIN &&
            after > u->s->nodes[c->from].busy && after * 200 > u->mean_busy * (200 + PLAN_BUSIER);
 }
@@ -121,7 +121,8 @@ static bool upsets_load(const struct plan_usage *u, const struct plan_cargo *c, 
 
 /* The slack would leave a new node of a small cluster empty. It does not apply to a node with less
  * than half of its share, unless the replica is so small and idle that nothing would be gained. */
-static bool is_weight_uneven(const struct plan_zone_usage *z, double from, double to, bool in_use) {
+static bool is_weight_uneven(const struct plan_zone_usage *z, int64_t from, int64_t to,
+                             bool in_use) {
     return from > z->mean_weight && to + PLAN_GROUP_LOAD <= z->mean_weight &&
            (from - to > WEIGHT_SLACK + z->mean_weight / PLAN_EVEN_SHARE ||
             (in_use && 2 * to < z->mean_weight));
@@ -133,13 +134,13 @@ static bool size_explains_weight(const struct plan_usage *u, const struct plan_c
                                  uint32_t to) {
     const uint64_t here = u->s->nodes[c->from].disk_bytes, there = u->s->nodes[to].disk_bytes;
     return shifts_space(u, c, to) && has_size(u, to) && here > there + there / PLAN_EVEN_SHARE &&
-           u->nodes[c->from].weight.low / (double)here <
-               2 * u->nodes[to].weight.high / (double)there;
+           u->nodes[c->from].weight.low * plan_disk_share(&u->s->nodes[c->from], there) <
+               2 * u->nodes[to].weight.high * 1000 * PLAN_PERMILLE;
 }
 
 static bool evens_weight(const struct plan_usage *u, const struct plan_cargo *c, uint32_t to) {
-    const double here = u->nodes[c->from].weight.low, there = u->nodes[to].weight.high;
-    const double weight = plan_weight(1, c->provisioned);
+    const int64_t here = u->nodes[c->from].weight.low, there = u->nodes[to].weight.high;
+    const int64_t weight = plan_weight(1, c->provisioned);
     const bool in_use =
         c->bytes >= PLAN_SMALL_BYTES || c->load > 0 || c->provisioned >= PLAN_GROUP_LOAD;
     return is_weight_uneven(zone_of(u, to), here, there, in_use) &&
@@ -153,7 +154,7 @@ enum plan_reason plan_usage_excess(const struct plan_usage *u, uint32_t node) {
     if (u->nodes[node].zone == PLAN_NODE_NONE)
         return PLAN_FOR_NOTHING;
     const struct plan_zone_usage *z = zone_of(u, node);
-    const double space = lasting_space(u, node);
+    const int64_t space = lasting_space(u, node);
     if (is_space_uneven(z, space, z->emptiest))
         return space >= PLAN_FILLING ? PLAN_FOR_FILLING : PLAN_FOR_SPACE;
     return is_weight_uneven(z, u->nodes[node].weight.low, z->lightest, /* in_use= */ true)
