@@ -3,8 +3,8 @@
  * This is the inner loop of every read. The write position `to` is therefore passed by value, and
  * out->len is brought up to date only when needed. Each function returns the new position, or NULL
  * if the item is invalid. */
-#include "base/array.h"
 #include "base/assert.h"
+#include "base/buf_exact.h"
 #include "base/utf8.h"
 #include "core/item/item_cursor.h"
 #include "core/json/json_item.h"
@@ -274,8 +274,6 @@ tc_err json_add_untrusted_item(struct tc_buf *out, const char *key, struct tc_sl
 /* tc_buf_reserve would round the estimate up, to as much as four times the final size. */
 void json_item_reserve(struct tc_buf *out, size_t encoded_bytes) {
     const size_t extra = 2 * encoded_bytes;
-    if (extra <= out->cap)
-        return;
-    out->cap = out->len + extra + SLACK_BYTES;
-    TC_RESIZE(out->data, out->cap);
+    if (extra > out->cap)
+        tc_buf_reserve_exact(out, extra + SLACK_BYTES);
 }
