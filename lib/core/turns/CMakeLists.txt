@@ -1,0 +1,1 @@
+tc_library(core_turns LINK base)

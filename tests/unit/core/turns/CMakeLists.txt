@@ -1,0 +1,1 @@
+tc_test(core_turns LINK core_turns)
