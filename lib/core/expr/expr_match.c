@@ -1,5 +1,6 @@
 #include "core/expr/expr_private.h"
 
+#include "core/expr/expr_slices.h"
 #include "core/number/number.h"
 
 /* Evaluates conditions in a single forward pass over the program. Once an AND or OR is decided, its
@@ -14,7 +15,11 @@ struct operand {
 struct match {
     struct tc_reader r;
     struct tc_slice item;
-    uint32_t depth; /* limits recursion even if the program was never validated */
+    uint32_t depth;                   /* limits recursion even if the program was never validated */
+    const struct expr_slices *slices; /* NULL if the evaluation cannot pause here */
+    size_t compared;                  /* comparisons that were made or replayed */
+    bool has_progress;
+    bool paused;
 };
 
 /* DynamoDB measures strings in UTF-16 code units, so a four-byte UTF-8 character counts as two. */
@@ -140,6 +145,34 @@ static bool operand_contains(const struct operand *a, const struct operand *b) {
 
 static bool match_node(struct match *m, bool live);
 
+/* A paused evaluation starts over, and replays the results of the comparisons that it has made. */
+struct comparison {
+    const struct expr_slices *slices;
+    bool counts; /* its result is recorded or replayed */
+    bool live;   /* it must be evaluated */
+};
+
+static struct comparison begin_comparison(struct match *m, bool live) {
+    const struct expr_slices *s = m->slices;
+    m->slices = NULL; /* conditions among its operands are part of it */
+    if (s == NULL || !live)
+        return (struct comparison){.slices = s, .live = live};
+    if (m->compared < s->results->len)
+        return (struct comparison){.slices = s, .counts = true};
+    m->paused = m->paused || (m->has_progress && s->must_pause(s->user));
+    return (struct comparison){.slices = s, .counts = !m->paused, .live = !m->paused};
+}
+
+static bool end_comparison(struct match *m, struct comparison c, bool result) {
+    m->slices = c.slices;
+    if (!c.counts)
+        return result;
+    if (c.live)
+        tc_buf_append_u8(c.slices->results, result);
+    m->has_progress = m->has_progress || c.live;
+    return c.slices->results->data[m->compared++];
+}
+
 static bool match_chain(struct match *m, bool live, bool all) {
     uint64_t count = tc_reader_varint(&m->r);
     bool result = all;
@@ -173,15 +206,21 @@ static bool match_between(struct match *m, bool live) {
     return live && compare_operands(OP_GE, &v, &low) && compare_operands(OP_LE, &v, &high);
 }
 
+/* Each candidate is a comparison. The left operand is read for the first one that is live. */
 static bool match_in(struct match *m, bool live) {
+    struct match left = {.r = m->r, .item = m->item, .depth = m->depth};
     struct operand v;
     struct operand one;
-    read_operand(m, live, &v);
+    read_operand(m, /* live= */ false, &v);
     uint64_t count = tc_reader_varint(&m->r);
-    bool found = false;
+    bool found = false, has_left = false;
     for (uint64_t i = 0; i < count && tc_reader_ok(&m->r); i++) {
-        read_operand(m, live && !found, &one);
-        found = found || (live && compare_operands(OP_EQ, &v, &one));
+        const struct comparison c = begin_comparison(m, live && !found);
+        if (c.live && !has_left)
+            read_operand(&left, /* live= */ true, &v);
+        has_left = has_left || c.live;
+        read_operand(m, c.live, &one);
+        found = end_comparison(m, c, c.live && compare_operands(OP_EQ, &v, &one)) || found;
     }
     return found;
 }
@@ -193,21 +232,26 @@ static bool match_type(struct match *m, bool live) {
     return v.found && v.value.type == type;
 }
 
-static bool match_body(struct match *m, bool live, enum expr_op op) {
+static bool match_comparison(struct match *m, bool live, enum expr_op op) {
     struct item_value value;
-    if (op == OP_AND || op == OP_OR)
-        return match_chain(m, live, op == OP_AND);
-    if (op == OP_NOT)
-        return !match_node(m, live);
     if (op == OP_BETWEEN)
         return match_between(m, live);
-    if (op == OP_IN)
-        return match_in(m, live);
     if (op == OP_TYPE)
         return match_type(m, live);
     if (op == OP_EXISTS || op == OP_NOT_EXISTS)
         return expr__read_path(&m->r, m->item, live, &value) == (op == OP_EXISTS);
     return match_pair(m, live, op);
+}
+
+static bool match_body(struct match *m, bool live, enum expr_op op) {
+    if (op == OP_AND || op == OP_OR)
+        return match_chain(m, live, op == OP_AND);
+    if (op == OP_NOT)
+        return !match_node(m, live);
+    if (op == OP_IN)
+        return match_in(m, live);
+    const struct comparison c = begin_comparison(m, live);
+    return end_comparison(m, c, match_comparison(m, c.live, op));
 }
 
 static bool match_node(struct match *m, bool live) {
@@ -219,11 +263,18 @@ static bool match_node(struct match *m, bool live) {
     return result;
 }
 
-bool expr_match(struct tc_slice program, struct tc_slice item) {
+tc_err expr_match_slice(struct tc_slice program, struct tc_slice item,
+                        const struct expr_slices *slices) {
     if (program.len == 0)
-        return true;
-    struct match m = {.r = tc_reader(expr__body(program)), .item = item};
-    bool result = match_node(&m, /* live= */ true);
+        return TC_OK;
+    struct match m = {.r = tc_reader(expr__body(program)), .item = item, .slices = slices};
+    const bool holds = match_node(&m, /* live= */ true);
     TC_DASSERT(tc_reader_at_end(&m.r));
-    return result;
+    if (m.paused)
+        return TC_EPENDING;
+    return holds ? TC_OK : TC_ECONDITION;
+}
+
+bool expr_match(struct tc_slice program, struct tc_slice item) {
+    return expr_match_slice(program, item, NULL) == TC_OK;
 }

@@ -3,6 +3,7 @@
 #include "notation.h"
 
 #include "base/prng.h"
+#include "core/expr/expr_slices.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -247,6 +248,39 @@ static void write_literals(struct model *m, struct tc_prng *p, struct tc_buf *ou
 }
 
 /* Returns true if the expression was valid, so that the results were compared. */
+struct pausing {
+    uint64_t pattern; /* one bit for each chance to pause; it repeats */
+    unsigned chances;
+};
+
+enum {
+    PATTERN_BITS = 6,
+};
+
+static bool must_pause(void *user) {
+    struct pausing *p = user;
+    return (p->pattern >> (p->chances++ % PATTERN_BITS)) & 1;
+}
+
+static void check_every_pausing(struct tc_slice program, struct tc_slice item, bool wanted) {
+    struct tc_buf results = {0};
+    unsigned bits = 0;
+    for (uint64_t pattern = 0; pattern >> bits == 0; pattern++) {
+        struct pausing p = {.pattern = pattern};
+        const struct expr_slices slices = {&results, must_pause, &p};
+        tc_buf_clear(&results);
+        tc_err err = TC_EPENDING;
+        for (size_t made = 0; err == TC_EPENDING; made = results.len) {
+            err = expr_match_slice(program, item, &slices);
+            assert_true(results.len > made);
+        }
+        assert_int_equal(err, wanted ? TC_OK : TC_ECONDITION);
+        assert_int_equal(p.chances, results.len - 1);
+        bits = p.chances < PATTERN_BITS ? p.chances : PATTERN_BITS;
+    }
+    tc_buf_deinit(&results);
+}
+
 static bool one_round(struct tc_prng *p) {
     struct model m;
     struct tc_buf literals = {0};
@@ -267,6 +301,8 @@ static bool one_round(struct tc_prng *p) {
         fail_msg("%s with %s on %.*s is not %d", (const char *)g.text.data,
                  (const char *)literals.data, (int)shown.len, (const char *)shown.data, wanted);
     }
+    if (err == TC_OK)
+        check_every_pausing(tc_buf_slice(&r.program), tc_buf_slice(&item), wanted);
     tc_buf_deinit(&g.text);
     tc_buf_deinit(&literals);
     tc_buf_deinit(&item);
