@@ -1,4 +1,5 @@
 /* Starting a local cluster. */
+#include "base/minmax.h"
 #include "cli/common/files.h"
 #include "cluster/admin/directory.h"
 #include "env/posix/millis.h"
@@ -113,13 +114,15 @@ static int start_several(void *user) {
 
 /* Start the daemons in one session if possible, because the scheduler makes sessions wait for
  * each other. If the session's weight cannot be raised, use one session per zone: a single one
- * would get too little CPU on a busy machine. */
+ * would get too little CPU on a busy machine. With more weight than that, a busy cluster would
+ * starve its own clients. */
 int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count) {
     struct start s = {.layout = l, .daemons = daemons, .count = count};
     size_t missing = 0;
     for (size_t i = 0; i < count; i++)
         missing += process_find(l, &daemons[i]) == 0;
-    int code = missing > 0 ? process_run_in_session(start_several, &s, missing) : 0;
+    const size_t zones = 3;
+    int code = missing > 0 ? process_run_in_session(start_several, &s, min_u64(missing, zones)) : 0;
     if (code != PROCESS_DENIED)
         return code;
     code = 0;

@@ -232,6 +232,7 @@ bool daemon_setup(struct daemon *d, const struct daemon_spec *spec, int argc, ch
     }
     if (!spec->serves_requests)
         daemon_sched_mark_background(&d->sched);
+    daemon_sched_setup();
     (void)daemon_raise_file_limit();
     daemon_crashes_begin();
     set_up_parts(d);

@@ -28,6 +28,7 @@ enum {
     CHECKS_MIN = 3,
     URGENT_MAX = 64,
     URGENT_SLICE_NS = 100000,
+    BATCH_SLICE_NS = 300000,
     BACKGROUND_NICE = 5, /* a third of the default weight: scheduled later, but never starved */
 };
 
@@ -111,9 +112,8 @@ static bool is_urgent(pid_t tid) {
     return false;
 }
 
-/* Set the time slice of an urgent thread (0 for the calling thread). Under SCHED_BATCH it keeps the
- * default, because a short slice would only preempt it in the middle of a round. Kernels before
- * 6.12 ignore the slice. */
+/* Set the time slice of a thread (0 for the calling one). Under SCHED_BATCH, a woken thread waits
+ * for the end of the running one's slice. Kernels before 6.12 ignore the slice. */
 static void set_time_slice(pid_t tid) {
     int class = sched_getscheduler(tid);
     if (class != SCHED_OTHER && class != SCHED_BATCH)
@@ -121,8 +121,25 @@ static void set_time_slice(pid_t tid) {
     struct sched_attr_v0 attr = {.size = sizeof attr,
                                  .sched_policy = (uint32_t) class,
                                  .sched_nice = getpriority(PRIO_PROCESS, (id_t)tid),
-                                 .sched_runtime = class == SCHED_OTHER ? URGENT_SLICE_NS : 0};
+                                 .sched_runtime =
+                                     class == SCHED_OTHER ? URGENT_SLICE_NS : BATCH_SLICE_NS};
     (void)syscall(SYS_sched_setattr, tid, &attr, 0);
+}
+
+void daemon_sched_setup(void) {
+    if (sched_getscheduler(0) == SCHED_BATCH)
+        set_time_slice(0);
+}
+
+void daemon_sched_mark_bulk(void) {
+    const int class = sched_getscheduler(0);
+    const struct sched_attr_v0 attr = {.size = sizeof attr,
+                                       .sched_policy = (uint32_t) class,
+                                       .sched_nice = getpriority(PRIO_PROCESS, 0) +
+                                                     BACKGROUND_NICE, /* the kernel clamps it */
+                                       .sched_runtime = BATCH_SLICE_NS};
+    if (class == SCHED_OTHER || class == SCHED_BATCH)
+        (void)syscall(SYS_sched_setattr, 0, &attr, 0);
 }
 
 void daemon_sched_mark_urgent(void) {

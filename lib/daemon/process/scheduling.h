@@ -35,6 +35,14 @@ int daemon_sched_decide(struct daemon_sched *t, uint64_t run_ns, uint64_t wait_n
  * Zero `t` before the first call. */
 int daemon_sched_update(struct daemon_sched *t);
 
+/* Shorten the time slices of a daemon that runs under SCHED_BATCH. Call this before starting any
+ * thread, so that they all inherit the setting. */
+void daemon_sched_setup(void);
+
+/* Lower the priority of the calling thread, which makes long computations, below that of the event
+ * loops. */
+void daemon_sched_mark_bulk(void);
+
 /* Mark the calling thread as one that clients wait for. The thread gets a short time slice whenever
  * the daemon does not use SCHED_BATCH. Without that, on a machine with CPU-bound programs, the
  * thread would wake only at the next tick, up to 4 ms after its disk write has completed. */

@@ -1,0 +1,1 @@
+tc_library(daemon_compute LINK daemon core_turns base)
