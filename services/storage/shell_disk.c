@@ -12,10 +12,10 @@ enum {
     QUICK_NS = 200000, /* below this average, writing inline costs less than a handoff */
     QUICK_AGAIN_NS = 150000,
     IN_PLACE_NS_MAX =
-        2000000,            /* up to this average, a store with nothing else to do writes inline */
-    READ_PAUSE_WRITES = 10, /* reads count as absent after the duration of this many writes */
-    LONG_NS = 4000000,      /* cap per sample, as one write in a hundred may wait for the device */
-    WEIGHT = 8,             /* the last write has a weight of 1/WEIGHT in the average */
+        2000000,        /* up to this average, a store with nothing else to do writes inline */
+    READ_PAUSE_MS = 50, /* reads count as absent after this long */
+    LONG_NS = 4000000,  /* cap per sample, as one write in a hundred may wait for the device */
+    WEIGHT = 8,         /* the last write has a weight of 1/WEIGHT in the average */
 };
 
 void shell_post_back(struct shell *s, struct shell_post *post) {
@@ -69,7 +69,7 @@ void shell_note_write(struct shell *s, uint64_t took_ns) {
 /* A write in place delays whatever arrives meanwhile. That matters for reads, which need no disk,
  * and for a busy store, which could prepare its next batch in that time. */
 bool shell_should_write_in_place(const struct shell *s) {
-    bool serves_reads = s->round_ns < s->read_ns + READ_PAUSE_WRITES * s->write_ns;
+    bool serves_reads = s->round_ns < s->read_ns + READ_PAUSE_MS * SHELL_MS_NS;
     return s->is_disk_fast ||
            (s->write_ns < IN_PLACE_NS_MAX && !serves_reads && !rpc_poll_is_busy(s->rpc));
 }

@@ -27,13 +27,18 @@ void shell_timing_executed(struct shell_timing *t, struct shell *s, bool is_writ
 }
 
 void shell_timing_begin_round(struct shell *s) {
-    uint64_t tokens[PARKED_TIMED_MAX];
+    struct store_parked_token tokens[PARKED_TIMED_MAX];
     const size_t count = store_parked_tokens(s->store, tokens, PARKED_TIMED_MAX);
     for (size_t i = 0; i < count; i++) {
-        struct shell_pending *p = (struct shell_pending *)(uintptr_t)tokens[i];
+        struct shell_pending *p = (struct shell_pending *)(uintptr_t)tokens[i].token;
+        uint64_t *ended_ns = p->timing.watch.ended_ns;
+        if (tokens[i].is_queued) {
+            p->timing.round_ns = s->round_ns;
+            ended_ns[TRACING_QUEUE] = ended_ns[TRACING_EXECUTE] = s->round_ns;
+        }
         if (!p->timing.is_write)
             continue;
-        p->timing.watch.ended_ns[TRACING_READ] = s->round_ns;
+        ended_ns[TRACING_READ] = s->round_ns;
         tc_list_remove(&p->timing.link);
         tc_list_push_back(&s->unlogged, &p->timing.link);
     }

@@ -12,6 +12,8 @@ enum {
     SHARE_STEP = 4, /* minimum increase per step */
     KEPT_DOWN = 970,
     KEPT_STEP = 10,
+    IDLE_PERMILLE = 250, /* a node that is less busy can certainly take twice its load */
+    LIGHT_TABLES_MIN = 8,
     ROOM = 4, /* allow 1/4 more than the current demand until the next step */
 };
 
@@ -56,7 +58,19 @@ void fair_adjust(struct fair *f, uint64_t waited_ms) {
         f->share = step_up(f->share, f->share * (SHARE_UP - FAIR_ALL) / FAIR_ALL + SHARE_STEP);
 }
 
+void fair_relax(struct fair *f, uint64_t busy_permille) {
+    if (f->long_steps == 0 && f->kept == FAIR_ALL && busy_permille < IDLE_PERMILLE)
+        f->share = step_up(f->share, f->share);
+}
+
 /* ---- dividing capacity */
+
+/* The second condition protects a table whose overloaded follower is busy with tables that this
+ * node does not have. */
+bool fair_is_light(uint64_t used_ns, uint64_t heaviest_ns, uint64_t period_ns, size_t table_count) {
+    const uint64_t idle_ns = period_ns * IDLE_PERMILLE / FAIR_ALL;
+    return used_ns < heaviest_ns / 2 || used_ns < idle_ns / max_u64(table_count, LIGHT_TABLES_MIN);
+}
 
 static uint64_t reserved_rate(const struct fair *f, const struct fair_part *p) {
     return TC_MUTANT("overload-no-reserve") ? 0 : p->promised * f->kept / FAIR_ALL;

@@ -45,8 +45,16 @@ void fair_init(struct fair *f);
 /* Adjust the fractions `share` and `kept`. Call every FAIR_STEP_MS with the shortest queueing delay
  * seen in that step. */
 void fair_adjust(struct fair *f, uint64_t waited_ms);
+/* Raise `share` quickly if the node was mostly idle in the last step, as it is after a heavy client
+ * has left. */
+void fair_relax(struct fair *f, uint64_t busy_permille);
 /* Return true if the node is throttling. */
 bool fair_is_short(const struct fair *f);
+
+/* Return true if a table must not be throttled, because it cannot be the cause of the overload.
+ * Capacity units do not show that, since a filter can make a unit a thousand times more expensive.
+ * The table has used `used_ns` of the last `period_ns`, and the busiest one `heaviest_ns`. */
+bool fair_is_light(uint64_t used_ns, uint64_t heaviest_ns, uint64_t period_ns, size_t table_count);
 
 /* A table on this node. */
 struct fair_owner {

@@ -5,7 +5,13 @@
 
 #include "engine/store/store.h"
 
+struct store_parked_token {
+    uint64_t token;
+    bool is_queued; /* it has not started */
+};
+
 /* Get the tokens of up to count_max parked requests, the oldest first, and return their number. */
-size_t store_parked_tokens(const struct store *s, uint64_t *ret_tokens, size_t count_max);
+size_t store_parked_tokens(const struct store *s, struct store_parked_token *ret_tokens,
+                           size_t count_max);
 
 #endif

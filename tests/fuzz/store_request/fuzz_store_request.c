@@ -4,6 +4,7 @@
 #include "group_request.h"
 
 #include "base/assert.h"
+#include "core/expr/expr.h"
 #include "core/item/item.h"
 #include "engine/store/group/log.h"
 #include "engine/store/replica/replica.h"
@@ -14,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void evaluate_request(const Tercet__Pb__ItemRequest *req, struct tc_slice old) {
     struct store_decision d = {0};
     struct tc_arena scratch = {.max_bytes = 1 << 20};
-    if (req->op != TERCET__PB__ITEM_OP__ITEM_GET)
+    if (req->op != TERCET__PB__ITEM_OP__ITEM_GET && expr_match(proto_slice(req->condition), old))
         (void)!store__decide(req, old, &scratch, &d);
     store__decision_deinit(&d);
     tc_arena_deinit(&scratch);

@@ -18,6 +18,7 @@
 #include "engine/store/rollback/hold.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 #include "engine/wal/fetch.h"
 
 #include <stdio.h>
@@ -181,7 +182,10 @@ tc_err store_segment_next(struct store *s, struct tc_buf *out, uint64_t *ret_gro
     while (!tc_list_empty(&s->archive.offers)) {
         struct replica *r = TC_CONTAINER(s->archive.offers.next, struct replica, archive.link);
         tc_list_remove(&r->archive.link);
-        if (!build_next_offer(r, now_ns, out))
+        store__work_begin(r);
+        const bool is_built = build_next_offer(r, now_ns, out);
+        store__work_end(r);
+        if (!is_built)
             continue;
         r->archive.offered = true;
         *ret_group_id = r->group_id;

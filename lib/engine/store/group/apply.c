@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/btree/pool.h"
+#include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/log_fetch.h"
@@ -14,6 +15,7 @@
 #include "engine/store/replica/reading.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/view.h"
+#include "engine/store/schedule/turns.h"
 
 enum {
     SMALL_BYTES = 64 * BTREE_PAGE_BYTES, /* a replica with fewer dirty bytes never waits */
@@ -193,10 +195,24 @@ static bool waits_for_memory(const struct replica *r) {
     return true;
 }
 
+static void continue_applying(struct store_turn *turn) {
+    store__group_continue(turn->r);
+}
+
+/* A follower that is far behind does not pause. Its long rounds then slow its leaders down. */
+static bool pause_applying(struct replica *r) {
+    if (r->group.committed - r->data.applied.index > STORE_APPLY_COUNT_MAX ||
+        !store__slice_is_over(r->store, 0))
+        return false;
+    store__chore_queue(r, STORE_CHORE_APPLY, continue_applying);
+    return true;
+}
+
 static void apply_entries(struct replica *r, const struct store_attempt *attempt) {
     for (int i = 0; i < STORE_APPLY_COUNT_MAX; i++) {
         if (r->state != REPLICA_OK || r->data.stalled ||
-            r->data.applied.index >= r->group.committed || waits_for_memory(r))
+            r->data.applied.index >= r->group.committed || waits_for_memory(r) ||
+            (i > 0 && pause_applying(r)))
             return;
         const struct paxos_entry *e = paxos_entry_at(r->paxos, r->data.applied.index + 1);
         if (e == NULL) {

@@ -13,6 +13,7 @@
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 
 #include <stdlib.h>
 
@@ -147,9 +148,11 @@ static void apply_and_report(struct replica *r) {
 
 tc_err store__group_step(struct replica *r, struct paxos_event *ev) {
     struct paxos_out out;
+    store__work_begin(r);
     store__group_flush(r);
     tc_err err = step_paxos(r, ev, &out);
     apply_and_report(r);
+    store__work_end(r);
     return err;
 }
 
@@ -157,8 +160,11 @@ void store__group_continue(struct replica *r) {
     bool applies = r->state == REPLICA_OK && !r->data.stalled;
     bool lacks_ids = r->group.ids_loaded < min_u64(r->data.applied.index, r->group.committed);
     if (lacks_ids ||
-        ((applies || r->status.log_only) && r->data.applied.index < r->group.committed))
+        ((applies || r->status.log_only) && r->data.applied.index < r->group.committed)) {
+        store__work_begin(r);
         apply_and_report(r);
+        store__work_end(r);
+    }
 }
 
 void store__group_durable(struct replica *r) {
@@ -201,12 +207,14 @@ void store__group_flush(struct replica *r) {
     struct paxos_event ev = {.type = PAXOS_EV_PROPOSE, .propose = {q->items, q->count}};
     struct paxos_out out;
     uint64_t first = r->status.last.index + 1;
+    store__work_begin(r);
     tc_err err = step_paxos(r, &ev, &out);
     TC_ASSERT(TC_IMPLIES(err == TC_OK, out.first_index == first));
     store__group_drop_proposals(r);
     if (err != TC_OK)
         handle_rejected_proposals(r);
     apply_and_report(r);
+    store__work_end(r);
 }
 
 static bool pipeline_full(const struct replica *r) {

@@ -14,6 +14,7 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/replica/span.h"
+#include "engine/store/schedule/turns.h"
 
 enum {
     STORE_BACKFILL_EXPIRY = 0, /* id of the TTL task; all other ids are index ids */
@@ -65,7 +66,9 @@ static uint64_t settle_ns(const struct backfill_task *t) {
     return has_rows ? STORE_BACKFILL_SETTLE_MS * STORE_MS_NS : 0;
 }
 
-uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
+static void run_turn(struct store_turn *turn);
+
+static uint64_t serve_backfill(struct store_outbox *o, uint64_t now_ns, bool has_turn) {
     struct store_backfill *b = &o->backfill;
     struct backfill_task *t = backfill_current(o);
     uint64_t again_ns = now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
@@ -83,6 +86,10 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
         !store__delivery_may_start(o->r->store) || store__group_may_read(o->r) != TC_OK ||
         !barrier_is_applied(o, t))
         return again_ns;
+    if (!has_turn) {
+        store__chore_queue(o->r, STORE_CHORE_BACKFILL, run_turn);
+        return again_ns;
+    }
     b->began_ns = now_ns;
     struct store_attempt attempt = store__task_begin(o->r, STORE_TASK_BACKFILL);
     tc_err err = backfill_step(o, t);
@@ -99,6 +106,19 @@ uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
         return UINT64_MAX;
     pause_backfill(o);
     return b->wait_ns;
+}
+
+static void run_turn(struct store_turn *turn) {
+    struct store *s = turn->r->store;
+    struct store_outbox *o = turn->r->index.outbox;
+    if (o == NULL || !store__outbox_is_current(o))
+        return;
+    const uint64_t next_ns = serve_backfill(o, store__now_ns(s), /* has_turn= */ true);
+    s->index.outbox_ns = store__min_ns(s->index.outbox_ns, next_ns);
+}
+
+uint64_t store__backfill_serve(struct store_outbox *o, uint64_t now_ns) {
+    return serve_backfill(o, now_ns, /* has_turn= */ false);
 }
 
 void store__backfill_delivered(struct replica *r, const struct delivery *d) {
@@ -303,7 +323,8 @@ static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, 
         err = lsm_cursor_value(&c, &item);
         if (err != TC_OK)
             break;
-        room = visit(o, t, tc_buf_slice(&c.key), item, user);
+        room =
+            visit(o, t, tc_buf_slice(&c.key), item, user) && !store__slice_is_over(o->r->store, 0);
         b->next_items++;
         tc_buf_clear(&b->next);
         tc_buf_append_slice(&b->next, tc_buf_slice(&c.key));

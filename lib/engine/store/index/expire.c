@@ -15,6 +15,7 @@
 #include "engine/store/request/derive.h"
 #include "engine/store/request/leader_write.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 #include "engine/store/txn/txn.h"
 
 /* ---- one row */
@@ -304,17 +305,26 @@ static void tick_items(struct replica *r, uint64_t now_ns) {
         pause_expiry(r, now_ns, err);
 }
 
-void store__expire_tick(struct replica *r, uint64_t now_ns) {
+static void run_batches(struct store_turn *turn) {
+    struct replica *r = turn->r;
+    const uint64_t now_ns = store__now_ns(r->store);
     if (r->data.schema_reloaded)
-        store__expire_reset(r);
-    r->data.schema_reloaded = false;
-    store__hybrid_time_persist(r, now_ns);
+        return; /* the next tick starts over */
     if (may_drop_tombstones(r, now_ns))
         tick_tombstones(r, now_ns);
     if (may_sweep(r, now_ns))
         tick_sweep(r, now_ns);
     if (may_expire(r, now_ns))
         tick_items(r, now_ns);
+}
+
+void store__expire_tick(struct replica *r, uint64_t now_ns) {
+    if (r->data.schema_reloaded)
+        store__expire_reset(r);
+    r->data.schema_reloaded = false;
+    store__hybrid_time_persist(r, now_ns);
+    if (may_drop_tombstones(r, now_ns) || may_sweep(r, now_ns) || may_expire(r, now_ns))
+        store__chore_queue(r, STORE_CHORE_EXPIRE, run_batches);
 }
 
 void store__expire_applied(struct replica *r, const struct entry_mutation *m) {

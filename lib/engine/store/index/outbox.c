@@ -16,6 +16,7 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/replica/schema.h"
 #include "engine/store/request/leader_write.h"
+#include "engine/store/schedule/turns.h"
 
 #include <stdlib.h>
 
@@ -86,6 +87,10 @@ static bool knows_schema(const struct store_outbox *o) {
     return o->r->data.schema && o->schema_version == o->r->data.schema->version;
 }
 
+bool store__outbox_is_current(const struct store_outbox *o) {
+    return outbox_leads(o) && (knows_schema(o) || TC_MUTANT("outbox-ignores-new-schema"));
+}
+
 static bool needs_outbox(const struct replica *r) {
     const struct index_schema *schema = r->data.schema;
     return schema && schema->kind == INDEX_TABLE &&
@@ -141,7 +146,7 @@ static uint64_t serve_group(struct store_outbox *o, uint64_t now_ns) {
     struct store *s = o->r->store;
     uint64_t next_ns = store__index_waits_tick(s, &o->waits, now_ns);
     tc_list_push_back(&s->index.outboxes, &o->link);
-    if (!knows_schema(o) && !TC_MUTANT("outbox-ignores-new-schema"))
+    if (!store__outbox_is_current(o))
         return store__min_ns(next_ns, now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS);
     if (now_ns >= o->delete_ns)
         store__outbox_settle(o->r);
@@ -386,7 +391,9 @@ static uint64_t outbox_serve(struct store_outbox *o, uint64_t now_ns) {
         store__backfill_awaits_barrier(o))
         return again_ns;
     o->gather_index = 0;
+    store__work_begin(o->r);
     send_batch(o, now_ns);
+    store__work_end(o->r);
     return o->out ? UINT64_MAX : o->wait_ns > now_ns ? o->wait_ns : again_ns;
 }
 

@@ -53,6 +53,8 @@ struct store_outbox {
 /* Create, restart or free the outbox state to match the replica's leadership and schema. */
 void store__outbox_upkeep(struct replica *r);
 void store__outbox_free(struct replica *r);
+/* Return true if the replica still leads the term, and has the schema, that the outbox knows. */
+bool store__outbox_is_current(const struct store_outbox *o);
 /* Schedule the outbox after a write was applied. r->index.outbox must not be NULL. */
 void store__outbox_applied(struct replica *r);
 

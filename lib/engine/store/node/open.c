@@ -25,6 +25,7 @@
 #include "engine/store/runtime/wire.h"
 #include "engine/store/schedule/election.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 #include "engine/store/serve/complete.h"
 #include "engine/store/txn/query.h"
 #include "env/fs.h"
@@ -209,6 +210,7 @@ void store_close(struct store *s) {
     if (s == NULL)
         return;
     TC_ASSERT(s->runtime.batch == NULL || s->runtime.batch->wal == NULL);
+    store__turns_release_jobs(s);
     store__jobs_cancel(s);
     store__saves_cancel(s);
     TC_ASSERT(s->control.count == 0);

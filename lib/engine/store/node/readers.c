@@ -11,10 +11,9 @@
 
 #include <stdlib.h>
 
-/* These keep a round short, so that new requests and heartbeats are not delayed. */
+/* This keeps a round short, so that new requests and heartbeats are not delayed. */
 enum {
     RESUMES_PER_ROUND = 64,
-    TURNS_PER_ROUND = 4,
 };
 
 struct read_job {
@@ -25,7 +24,6 @@ struct read_job {
 void store__readers_init(struct store *s) {
     tc_list_init(&s->reading.suspended);
     tc_list_init(&s->request.parked);
-    tc_list_init(&s->request.turns);
     tc_list_init(&s->group.fetches.queued);
     tc_list_init(&s->group.fetches.ended);
     tc_list_init(&s->log_pages.queued);
@@ -64,19 +62,17 @@ struct store_job *store_read_take(struct store *s) {
 }
 
 bool store_can_resume(const struct store *s) {
-    return btree_pool_has_ready(s->trees) || !tc_list_empty(&s->request.turns);
+    return btree_pool_has_ready(s->trees) || turns_are_waiting(&s->schedule.time.turns);
 }
 
 void store__readers_resume(struct store *s) {
-    if (s->request.parked_count == 0 && tc_list_empty(&s->reading.suspended) &&
+    if (tc_list_empty(&s->request.parked) && tc_list_empty(&s->reading.suspended) &&
         tc_list_empty(&s->group.fetches.ended))
         return;
     uint64_t now_ns = store__now_ns(s);
     store__parked_expire(s, now_ns);
     store__tasks_expire(s, now_ns);
     store__log_fetches_expire(s, now_ns);
-    for (int i = 0; i < TURNS_PER_ROUND && store__parked_take_turn(s); i++)
-        continue;
     /* Work that becomes ready again at once waits for the next round. */
     uint32_t count = btree_pool_ready_count(s->trees, RESUMES_PER_ROUND);
     for (; count > 0 && btree_pool_has_ready(s->trees); count--) {

@@ -18,6 +18,7 @@
 #include "engine/store/runtime/disk.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 
 /* ---- ticks */
 
@@ -65,6 +66,7 @@ void store_tick(struct store *s) {
 
 void store_end_round(struct store *s) {
     store__readers_resume(s);
+    store__turns_run(s);
     if (s->index.outbox_ns != UINT64_MAX)
         store__outbox_tick(s, store__now_ns(s));
     store__flush(s);

@@ -202,6 +202,7 @@ static void fill_replica(struct replica *r, Tercet__Pb__ReplicaInfo *info,
     info->replica_id = r->replica_id;
     /* Wait for a split point. */
     info->over_rate = r->request.over_rate && !store__load_is_rising(r);
+    info->time_used_us = r->schedule.used_ns / 1000;
     info->read_mu = r->request.use.read_mu;
     info->write_mu = r->request.use.write_mu;
     info->throttled = r->request.use.throttled_reads + r->request.use.throttled_writes;
@@ -293,6 +294,7 @@ static void fill_node(struct store *s, Tercet__Pb__NodeInfoReply *reply) {
     reply->store_uuid = (ProtobufCBinaryData){.len = STORE_UUID_BYTES, .data = s->uuid};
     reply->boot = s->boot;
     reply->uptime_ms = 1 + (store__now_ns(s) - s->opened_ns) / STORE_MS_NS;
+    reply->capacity_units = fair_capacity_units(&s->request.overload.capacity);
     reply->wal_bytes = wal_space(s->wal).used_bytes;
     struct tc_fs_space space = {0};
     if (tc_fs_space(s->env.fs, s->dir, &space) == TC_OK) {

@@ -71,8 +71,6 @@ static tc_err decide_update(const Tercet__Pb__ItemRequest *req, struct tc_slice 
 tc_err store__decide(const Tercet__Pb__ItemRequest *req, struct tc_slice old,
                      struct tc_arena *scratch, struct store_decision *d) {
     TC_ASSERT(req->op != TERCET__PB__ITEM_OP__ITEM_GET);
-    if (!expr_match(proto_slice(req->condition), old))
-        return TC_ECONDITION;
     if (req->op == TERCET__PB__ITEM_OP__ITEM_PUT)
         return decide_put(req, d);
     if (req->op == TERCET__PB__ITEM_OP__ITEM_UPDATE)

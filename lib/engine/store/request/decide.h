@@ -26,11 +26,10 @@ void store__decision_deinit(struct store_decision *d);
  *   Errors   TC_EINVAL  `message` describes the problem */
 TC_MUST_USE tc_err store__decide_check(const Tercet__Pb__ItemRequest *req, struct tc_buf *message);
 
-/* Evaluate a PUT, UPDATE or DELETE that passed store__decide_check. `old` is the current item,
- * or empty. If the item is missing and an UPDATE only removes attributes, the UPDATE becomes a
- * delete. The caller may reset `scratch` after the call.
- *   Errors   TC_ECONDITION         the condition is false
- *            TC_EINVAL, TC_ELIMIT  d->message describes the problem
+/* Evaluate a PUT, UPDATE or DELETE that passed store__decide_check and whose condition holds
+ * (condition.h). `old` is the current item, or empty. If the item is missing and an UPDATE only
+ * removes attributes, the UPDATE becomes a delete. The caller may reset `scratch` after the call.
+ *   Errors   TC_EINVAL, TC_ELIMIT  d->message describes the problem
  *            TC_ENOMEM             `scratch` is too small */
 TC_MUST_USE tc_err store__decide(const Tercet__Pb__ItemRequest *req, struct tc_slice old,
                                  struct tc_arena *scratch, struct store_decision *d);

@@ -3,30 +3,41 @@
 #include "base/assert.h"
 #include "core/item/capacity.h"
 #include "engine/store/replica/replica.h"
-#include "engine/store/request/park.h"
 #include "engine/store/runtime/link.h"
+#include "engine/store/schedule/turns.h"
 
 #include <stdlib.h>
 
 enum {
-    WRITE_COST = 3,        /* in reads */
+    OWN_QUEUE_MS = 250,    /* tolerated in the queue of one table, which delays no other */
     SHARE_VALID_MS = 2000, /* how long a follower's reported share is valid */
     BUSY_MS = 60000,       /* averaging period of the utilization */
 };
 
 /* ---- admission */
 
+static bool is_light(struct replica *r) {
+    const struct store *s = r->store;
+    const uint64_t now_ns = store__now_ns(s);
+    const uint64_t half_life_ns = UINT64_C(1) << TURNS_1_S;
+    return fair_is_light(turns_use_ns(store__tenant(r)->use, TURNS_1_S, now_ns),
+                         turns_use_ns(s->schedule.time.heaviest, TURNS_1_S, now_ns),
+                         half_life_ns + now_ns % half_life_ns, s->request.overload.table_count);
+}
+
 bool store__overload_admits(struct replica *r) {
     if (__builtin_expect(r->request.meter == NULL, 1) ||
-        fair_meter_open(r->request.meter, store__now_ns(r->store)))
+        fair_meter_open(r->request.meter, store__now_ns(r->store)) || is_light(r))
         return true;
     r->store->counters.throttled_node++;
     return false;
 }
 
 void store__overload_charge(struct replica *r, uint64_t mu, bool write) {
+    fair_capacity_charge(&r->store->request.overload.capacity, mu, write);
     if (r->request.meter)
-        fair_meter_charge(r->request.meter, write ? mu * WRITE_COST : mu, store__now_ns(r->store));
+        fair_meter_charge(r->request.meter, write ? mu * FAIR_WRITE_READS : mu,
+                          store__now_ns(r->store));
 }
 
 void store__overload_free(struct replica *r) {
@@ -46,7 +57,9 @@ void store_report_round_time(struct store *s, uint64_t ns) {
     struct store_overload *c = &s->request.overload;
     store_report_round_progress(s, ns);
     c->round_ns = 0;
-    const uint64_t paused_ns = store__parked_delay_ns(s);
+    const uint64_t delay_ns = turns_delay_ns(&s->schedule.time.turns, store__now_ns(s));
+    const uint64_t paused_ns =
+        delay_ns - store__min_ns(delay_ns, (uint64_t)OWN_QUEUE_MS * STORE_MS_NS);
     c->waited_ns = store__min_ns(c->waited_ns, ns > paused_ns ? ns : paused_ns);
 }
 
@@ -65,11 +78,12 @@ uint32_t store__overload_share(const struct store *s) {
 static uint64_t demand_mu(const struct replica *r) {
     return r->request.use.read_mu + r->request.use.throttled_reads * CAPACITY_UNIT_MU +
            (r->request.use.write_mu + r->request.use.throttled_writes * CAPACITY_UNIT_MU) *
-               WRITE_COST;
+               FAIR_WRITE_READS;
 }
 
 static uint64_t provisioned_mu(const struct replica *r) {
-    return (r->request.provisioned_reads + (uint64_t)r->request.provisioned_writes * WRITE_COST) *
+    return (r->request.provisioned_reads +
+            (uint64_t)r->request.provisioned_writes * FAIR_WRITE_READS) *
            CAPACITY_UNIT_MU;
 }
 
@@ -134,6 +148,7 @@ static void divide_capacity(struct store *s, uint64_t passed_ms, uint64_t now_ns
     fair_divide(&s->request.overload.fair, owners, tables.count, parts, count);
     for (size_t i = 0; i < count; i++)
         fair_meter_allow(of[i]->request.meter, parts[i].allowed, now_ns);
+    s->request.overload.table_count = tables.count;
     tc_map_deinit(&tables);
     free(owners);
     free((void *)of);
@@ -172,8 +187,10 @@ void store__overload_tick(struct store *s, uint64_t now_ns) {
     uint64_t waited_ms = (c->waited_ns == UINT64_MAX ? c->round_ns : c->waited_ns) / STORE_MS_NS;
     c->at_ns = now_ns;
     c->waited_ns = UINT64_MAX;
-    note_use(c, passed_ms);
     fair_adjust(&c->fair, waited_ms);
+    fair_relax(&c->fair, c->busy_ns / 1000 / passed_ms);
+    fair_capacity_step(&c->capacity, c->busy_ns, passed_ms);
+    note_use(c, passed_ms);
     bool was_short = c->limiting;
     c->limiting = fair_is_short(&c->fair) || any_follower_overloaded(s, now_ns);
     if (c->limiting)

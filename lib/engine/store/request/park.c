@@ -1,44 +1,83 @@
 #include "engine/store/request/park.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/btree/pool.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/schedule/turns.h"
 #include "engine/store/store_parked.h"
 #include "proto/checksum.h"
 
 #include <stdlib.h>
 
+enum {
+    INTERLEAVED_MAX = 32, /* with more parked requests, a group finishes one after the other */
+    QUEUED_OVERHEAD_BYTES = 1024,
+};
+
+enum parked_phase {
+    PHASE_NEW,    /* it is counted nowhere */
+    PHASE_QUEUED, /* it waits for its first run */
+    PHASE_PARKED,
+};
+
 struct store_parked {
     struct store_waiter waiter;
-    struct tc_list link;      /* in store_request.parked; unlinked until it is first parked */
-    struct tc_list turn_link; /* in store_request.turns */
-    struct replica *r;
+    struct store_turn turn; /* its replica is NULL if the store does not have the group */
+    struct tc_list link;    /* in store_request.parked; unlinked until it first waits */
+    enum parked_phase phase;
     uint64_t token;
     uint64_t deadline_ns;
-    uint64_t runnable_ns; /* since when it has waited only for its turns; 0: it waits for a read */
     size_t bytes;
     struct store_continuation now; /* without `drop`, the state is a borrowed message */
     struct store_continuation next;
+    struct tc_map memos; /* of struct tc_buf */
     bool parks;
+    bool yields;
+    bool is_extended;
+    uint64_t repeated_ns; /* the part of this run that the next one would repeat; 0: unknown */
 };
 
 static bool is_parked(const struct store_parked *p) {
-    return !tc_list_empty(&p->link);
+    return p->phase == PHASE_PARKED;
+}
+
+static bool has_waited(const struct store *s, const struct store_parked *p, uint64_t ms) {
+    return is_parked(p) &&
+           store__now_ns(s) + (STORE_PARKED_MS_MAX - ms) * STORE_MS_NS >= p->deadline_ns;
 }
 
 static void drop_message(void *message) {
     protobuf_c_message_free_unpacked(message, NULL);
 }
 
+static void leave_queue(struct store *s, struct store_parked *p) {
+    p->phase = PHASE_NEW;
+    p->turn.r->request.queued_count--;
+    store__tenant(p->turn.r)->queued_bytes -= p->bytes + QUEUED_OVERHEAD_BYTES;
+    s->request.queued_bytes -= p->bytes + QUEUED_OVERHEAD_BYTES;
+}
+
+static void free_memos(struct tc_map *memos) {
+    struct tc_slice key;
+    void *memo;
+    for (size_t at = 0; tc_map_next(memos, &at, &key, &memo); free(memo))
+        tc_buf_deinit(memo);
+    tc_map_deinit(memos);
+}
+
 static void end_request(struct store *s, struct store_parked *p) {
+    if (p->phase == PHASE_QUEUED)
+        leave_queue(s, p);
     if (is_parked(p)) {
-        p->r->request.parked_count--;
+        p->turn.r->request.parked_count--;
         s->request.parked_count--;
         s->request.parked_bytes -= p->bytes;
-        tc_list_remove(&p->link);
-        tc_list_remove(&p->turn_link);
     }
+    tc_list_remove(&p->link);
+    turns_cancel(&p->turn.entry);
+    free_memos(&p->memos);
     btree_waiter_reset(&p->waiter.base);
     if (p->now.drop)
         p->now.drop(p->now.state);
@@ -54,23 +93,40 @@ static void set_deadline(struct store *s, struct store_parked *p) {
     tc_list_push_back(&s->request.parked, &p->link);
 }
 
-static void park(struct store *s, struct store_parked *p) {
-    if (p->waiter.base.missed) {
-        p->runnable_ns = 0;
-    } else {
-        p->runnable_ns = p->runnable_ns ? p->runnable_ns : store__now_ns(s);
-        tc_list_push_back(&s->request.turns, &p->turn_link);
-    }
-    if (is_parked(p))
-        return;
-    TC_PROBE("store: a request is parked");
+/* Prepare the request to outlive the call that brought it. */
+static void keep_request(struct store *s, struct store_parked *p) {
     if (p->now.drop == NULL) {
         p->bytes = protobuf_c_message_get_packed_size(p->now.state);
         p->now.state = proto_dup(p->now.state);
         p->now.drop = drop_message;
     }
-    set_deadline(s, p);
-    p->r->request.parked_count++;
+    if (tc_list_empty(&p->link))
+        set_deadline(s, p);
+}
+
+/* An old request gets consecutive turns, so that some finish even if there is no time for all. */
+static void queue_next_turn(struct store *s, struct store_parked *p) {
+    const bool is_crowded = p->turn.r->request.parked_count > INTERLEAVED_MAX;
+    const uint64_t queued_ns = p->turn.entry.queued_ns;
+    store__turn_queue(&p->turn, TURNS_CONTINUED);
+    if (is_parked(p) && !p->is_extended && (is_crowded || has_waited(s, p, STORE_OLD_MS))) {
+        turns_move_to_front(&p->turn.entry, TURNS_CONTINUED);
+        if (is_crowded && queued_ns != 0) /* the delay of the queue is that of its first entry */
+            p->turn.entry.queued_ns = queued_ns;
+    }
+}
+
+static void park(struct store *s, struct store_parked *p) {
+    if (p->waiter.base.missed)
+        p->turn.entry.queued_ns = 0;
+    else
+        queue_next_turn(s, p);
+    if (is_parked(p))
+        return;
+    TC_PROBE("store: a request is parked");
+    keep_request(s, p);
+    p->phase = PHASE_PARKED;
+    p->turn.r->request.parked_count++;
     s->request.parked_count++;
     s->request.parked_bytes += p->bytes;
     s->counters.requests_parked++;
@@ -94,7 +150,8 @@ static void run_request(struct store *s, struct store_parked *p) {
     struct btree_waiter *outer_waiter = btree_pool_set_waiter(s->trees, &p->waiter.base);
     s->request.running = p;
     s->request.resumed = is_parked(p);
-    p->parks = p->waiter.base.missed = false;
+    p->parks = p->yields = p->waiter.base.missed = false;
+    p->repeated_ns = 0;
     p->next = p->now;
     if (store__request_is_intact(s))
         p->now.run(s, p->token, p->now.state);
@@ -114,10 +171,21 @@ static void run_request(struct store *s, struct store_parked *p) {
         park(s, p);
 }
 
+static void run_timed(struct store *s, struct store_parked *p) {
+    struct replica *r = p->turn.r;
+    store__work_begin(r);
+    run_request(s, p);
+    store__work_end(r);
+}
+
 static void on_ready(struct store *s, struct store_waiter *w) {
     struct store_parked *p = TC_CONTAINER(w, struct store_parked, waiter);
-    tc_list_remove(&p->turn_link);
-    run_request(s, p);
+    if (p->turn.entry.account)
+        return;
+    if (store__turn_is_now(p->turn.r))
+        run_timed(s, p);
+    else
+        store__turn_queue(&p->turn, TURNS_CONTINUED);
 }
 
 static bool has_room(const struct replica *r) {
@@ -133,19 +201,63 @@ static bool has_room(const struct replica *r) {
 }
 
 /* Without room, a request is still served from the cache. Its misses only prefetch for a retry. */
+static void start_request(struct store *s, struct store_parked *p) {
+    p->waiter.base.share = p->turn.r->desc->partition->table_id;
+    p->waiter.base.prefetch = !has_room(p->turn.r);
+    run_timed(s, p);
+}
+
+static void on_turn(struct store_turn *turn) {
+    struct store_parked *p = TC_CONTAINER(turn, struct store_parked, turn);
+    struct store *s = turn->r->store;
+    if (is_parked(p)) {
+        run_request(s, p);
+        return;
+    }
+    leave_queue(s, p);
+    start_request(s, p);
+}
+
+static void expire_request(struct store *s, struct store_parked *p) {
+    if (p->now.expire == NULL) {
+        reject(s, p);
+        return;
+    }
+    p->now.expire(s, p->token, p->now.state);
+    end_request(s, p);
+}
+
+static void queue_request(struct store *s, struct store_parked *p) {
+    struct store_tenant *t = store__tenant(p->turn.r);
+    if (s->request.queued_bytes + t->queued_bytes >= STORE_QUEUED_BYTES_MAX) {
+        expire_request(s, p);
+        return;
+    }
+    TC_PROBE("store: a request waits for its table's turn");
+    keep_request(s, p);
+    p->phase = PHASE_QUEUED;
+    p->turn.r->request.queued_count++;
+    t->queued_bytes += p->bytes + QUEUED_OVERHEAD_BYTES;
+    s->request.queued_bytes += p->bytes + QUEUED_OVERHEAD_BYTES;
+    store__turn_queue(&p->turn, TURNS_NEW);
+}
+
 void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,
                              struct store_continuation first) {
     struct replica *r = store__find(s, group_id);
-    struct store_parked *p = s->request.spare ? s->request.spare : malloc(sizeof *p);
-    TC_ASSERT(p != NULL);
+    struct store_parked *p = s->request.spare ? s->request.spare : tc_malloc(sizeof *p);
     s->request.spare = NULL;
-    *p = (struct store_parked){.waiter.ready = on_ready, .r = r, .token = token, .now = first};
+    *p = (struct store_parked){
+        .waiter.ready = on_ready, .turn = {.r = r, .run = on_turn}, .token = token, .now = first};
     tc_list_init(&p->link);
-    tc_list_init(&p->turn_link);
     btree_waiter_init(&p->waiter.base);
-    p->waiter.base.share = r ? r->desc->partition->table_id : 0;
-    p->waiter.base.prefetch = r == NULL || !has_room(r);
-    run_request(s, p);
+    p->waiter.base.prefetch = r == NULL;
+    if (r == NULL)
+        run_request(s, p);
+    else if (store__turn_is_now(r))
+        start_request(s, p);
+    else
+        queue_request(s, p);
 }
 
 void store__request_run(struct store *s, uint64_t group_id, uint64_t token, store_handler *run,
@@ -158,7 +270,7 @@ void store__request_run(struct store *s, uint64_t group_id, uint64_t token, stor
 
 bool store__request_parks(struct store *s) {
     struct store_parked *p = s->request.running;
-    p->parks = p->waiter.base.missed;
+    p->parks = p->waiter.base.missed || p->yields;
     return p->parks;
 }
 
@@ -167,10 +279,26 @@ bool store__request_may_park(const struct store *s) {
 }
 
 bool store__request_is_overdue(const struct store *s) {
-    const struct store_parked *p = s->request.running;
-    const uint64_t rest_ns = (uint64_t)(STORE_PARKED_MS_MAX - STORE_OVERDUE_MS) * STORE_MS_NS;
-    return !store__request_may_park(s) ||
-           (is_parked(p) && store__now_ns(s) + rest_ns >= p->deadline_ns);
+    return !store__request_may_park(s) || has_waited(s, s->request.running, STORE_OVERDUE_MS);
+}
+
+bool store__request_should_yield(struct store *s) {
+    struct store_parked *p = s->request.running;
+    if (p->repeated_ns == 0)
+        p->repeated_ns = store__work_ns(s);
+    return store__slice_is_over(s, 2 * p->repeated_ns);
+}
+
+void store__request_yield(struct store *s) {
+    TC_ASSERT(store__request_may_park(s));
+    s->request.running->yields = s->request.running->parks = true;
+}
+
+struct tc_buf *store__request_memo(struct store *s, struct tc_slice key) {
+    struct tc_map *memos = &s->request.running->memos;
+    if (tc_map_get(memos, key) == NULL)
+        (void)tc_map_put(memos, key, tc_calloc(1, sizeof(struct tc_buf)));
+    return tc_map_get(memos, key);
 }
 
 void store__request_continue_take(struct store *s, struct store_continuation next) {
@@ -184,6 +312,7 @@ void store__request_progress(struct store *s) {
 }
 
 void store__request_extend(struct store *s) {
+    s->request.running->is_extended = true;
     if (is_parked(s->request.running))
         set_deadline(s, s->request.running);
 }
@@ -200,45 +329,28 @@ void store__parked_expire(struct store *s, uint64_t now_ns) {
         if (now_ns < p->deadline_ns)
             return;
         TC_PROBE("store: a request was parked for too long");
-        if (p->now.expire == NULL) {
-            reject(s, p);
-            continue;
-        }
-        p->now.expire(s, p->token, p->now.state);
-        end_request(s, p);
+        expire_request(s, p);
     }
 }
 
-bool store__parked_take_turn(struct store *s) {
-    struct tc_list *link = tc_list_pop_front(&s->request.turns);
-    if (link)
-        run_request(s, TC_CONTAINER(link, struct store_parked, turn_link));
-    return link != NULL;
-}
-
-uint64_t store__parked_delay_ns(const struct store *s) {
-    uint64_t oldest_ns = UINT64_MAX;
-    for (struct tc_list *at = s->request.turns.next; at != &s->request.turns; at = at->next)
-        oldest_ns =
-            store__min_ns(oldest_ns, TC_CONTAINER(at, struct store_parked, turn_link)->runnable_ns);
-    return oldest_ns == UINT64_MAX ? 0 : store__now_ns(s) - oldest_ns;
-}
-
-size_t store_parked_tokens(const struct store *s, uint64_t *ret_tokens, size_t count_max) {
+size_t store_parked_tokens(const struct store *s, struct store_parked_token *ret_tokens,
+                           size_t count_max) {
     const struct tc_list *parked = &s->request.parked;
     size_t count = 0;
-    for (struct tc_list *at = parked->next; at != parked && count < count_max; at = at->next)
-        ret_tokens[count++] = TC_CONTAINER(at, struct store_parked, link)->token;
+    for (struct tc_list *at = parked->next; at != parked && count < count_max; at = at->next) {
+        const struct store_parked *p = TC_CONTAINER(at, struct store_parked, link);
+        ret_tokens[count++] = (struct store_parked_token){p->token, p->phase == PHASE_QUEUED};
+    }
     return count;
 }
 
 void store__parked_free(struct replica *r) {
     struct store *s = r->store;
-    for (struct tc_list *at = s->request.parked.next, *next; r->request.parked_count > 0;
-         at = next) {
+    for (struct tc_list *at = s->request.parked.next, *next;
+         r->request.parked_count + r->request.queued_count > 0; at = next) {
         struct store_parked *p = TC_CONTAINER(at, struct store_parked, link);
         next = at->next;
-        if (p->r != r)
+        if (p->turn.r != r)
             continue;
         store__reply(s, p->token, TC_EMOVED, NULL);
         end_request(s, p);

@@ -1,4 +1,5 @@
-/* Parks a request that needs a page from the disk, and runs it again when the page has arrived.
+/* Runs requests. A request is queued until its table has a turn (schedule/turns.h). It is parked if
+ * it then needs another turn or a page from the disk, and runs again when it has that.
  *
  * A handler must change nothing before its last read. After a read has failed, it asks
  * store__request_parks, and if that returns true it returns without a response. The next run starts
@@ -18,6 +19,8 @@
 enum {
     STORE_PARKED_MS_MAX = 1500,
     STORE_OVERDUE_MS = 50,
+    STORE_OLD_MS = 500,
+    STORE_QUEUED_BYTES_MAX = 128 << 20, /* a table may use half of what the others leave */
     STORE_PARKED_GROUP_MAX = 256,
     STORE_PARKED_MAX = 8192,
     STORE_PARKED_BYTES_MAX = 128 << 20, /* the requests and their pinned pages */
@@ -47,7 +50,8 @@ void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,
 
 /* ---- for handlers */
 
-/* Return true if a read of this run was deferred. The request is then parked or rejected. */
+/* Return true if a read of this run was deferred, or the run has yielded. The request is then
+ * parked or rejected. */
 bool store__request_parks(struct store *s);
 /* Return true if the request may be parked and the store has readers. */
 bool store__request_may_park(const struct store *s);
@@ -57,6 +61,13 @@ static inline bool store__request_is_resumed(const struct store *s) {
 /* Return true if the request cannot be parked, or has been for STORE_OVERDUE_MS. A handler that
  * may return a partial result should then do so. */
 bool store__request_is_overdue(const struct store *s);
+/* Return true if a handler that starts again from the top has used its slice. The slice grows with
+ * the work before the first call, so that repeating that work at most doubles the cost. */
+bool store__request_should_yield(struct store *s);
+/* Run the handler again in a later turn. Requires store__request_may_park. */
+void store__request_yield(struct store *s);
+/* Return a buffer, empty at first, that the request keeps under this key for all its runs. */
+struct tc_buf *store__request_memo(struct store *s, struct tc_slice key);
 /* Park the request. `next` runs when its reads have ended, or in a later round if it has none. The
  * previous state is dropped unless `next` has the same. Requires store__request_may_park. */
 void store__request_continue_take(struct store *s, struct store_continuation next);
@@ -70,11 +81,6 @@ void store__request_read_ahead(struct store *s, uint32_t pages);
 
 /* Reject the requests whose time is up. Call it before resuming any. */
 void store__parked_expire(struct store *s, uint64_t now_ns);
-/* Run the next request that paused without a read. Returns false if there is none. */
-bool store__parked_take_turn(struct store *s);
-/* Return for how long the oldest paused request has needed nothing but the CPU, or 0 if there is
- * none. Rounds stay short however many requests are paused, so they do not show this queue. */
-uint64_t store__parked_delay_ns(const struct store *s);
 /* Reject all parked requests of a replica that is being freed. */
 void store__parked_free(struct replica *r);
 

@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "core/bucket/bucket.h"
+#include "core/fair/capacity.h"
 #include "core/fair/fair.h"
 
 /* Totals since the replica was opened. */
@@ -47,6 +48,7 @@ struct replica_request {
     uint32_t provisioned_reads; /* this partition's even share of the table's units */
     uint32_t provisioned_writes;
     size_t parked_count;
+    size_t queued_count;
     struct fair_meter *meter;       /* NULL unless a node is overloaded */
     struct store_load *load;        /* NULL unless the partition is busy */
     struct store_insight *insights; /* NULL unless Contributor Insights samples its keys */
@@ -55,11 +57,13 @@ struct replica_request {
 /* See overload.h. */
 struct store_overload {
     struct fair fair;
+    struct fair_capacity capacity;
     uint64_t at_ns;     /* time of the last adjustment */
     uint64_t waited_ns; /* shortest queueing delay since then; UINT64_MAX: no request */
     uint64_t round_ns;  /* duration of the round in progress; included in busy_ns */
     uint64_t busy_ns;   /* time spent on requests and messages since at_ns */
     uint64_t busy;      /* utilization over a minute, in millionths */
+    size_t table_count; /* with requests, while `limiting` is set */
     bool limiting;      /* partitions are being rate-limited */
 };
 
@@ -74,8 +78,8 @@ struct store_request {
     struct store_parked *running; /* the request whose handler is running, or NULL */
     bool resumed;                 /* that request was parked before */
     struct tc_list parked;        /* by deadline */
-    struct tc_list turns;         /* parked requests that need no read */
-    size_t parked_count;
+    size_t queued_bytes;          /* of those that have not started */
+    size_t parked_count;          /* of the others */
     size_t parked_bytes;
     struct store_parked *spare;
 };

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "engine/store/schedule/election.h"
+#include "engine/store/schedule/turns.h"
 
 #include <stdlib.h>
 
@@ -10,11 +11,14 @@
 
 void store__schedule_init(struct store *s) {
     tc_list_init(&s->schedule.active);
+    tc_list_init(&s->schedule.time.held_jobs);
+    turns_init(&s->schedule.time.turns);
 }
 
 void store__schedule_deinit(struct store *s) {
     free((void *)s->schedule.heap);
     s->schedule.heap = NULL;
+    tc_map_deinit(&s->schedule.time.tenants);
 }
 
 void store__schedule_keep_active(struct replica *r, uint64_t now_ns) {
@@ -30,6 +34,7 @@ void store__schedule_touch(struct replica *r, uint64_t now_ns) {
 }
 
 void store__schedule_drop(struct replica *r) {
+    store__turns_drop(r);
     store__election_leave(r);
     if (r->schedule.heap_at)
         store__schedule_heap_remove(&r->store->schedule, r);

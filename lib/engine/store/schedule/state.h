@@ -3,6 +3,8 @@
 #define TC_ENGINE_STORE_SCHEDULE_STATE_H
 
 #include "base/list.h"
+#include "base/map.h"
+#include "core/turns/turns.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,7 +17,38 @@ enum election_phase {
     ELECTION_SEARCHING, /* holds a slot and searches for a leader */
 };
 
+/* Work of a replica that waits for its table's turn; see turns.h. */
+struct store_turn {
+    struct turns_entry entry;
+    struct replica *r;
+    void (*run)(struct store_turn *turn);
+};
+
+/* The kinds of background work. A replica has at most one turn queued for each. */
+enum store_chore {
+    STORE_CHORE_APPLY,
+    STORE_CHORE_BACKFILL,
+    STORE_CHORE_EXPIRE,
+    STORE_CHORE_JOBS,
+    STORE_CHORE_COUNT,
+};
+
+struct store_time {
+    struct turns turns;
+    struct tc_map tenants;     /* table id -> struct store_tenant */
+    struct turns_use heaviest; /* the highest store_tenant.use, also of a deleted table */
+    struct tc_list held_jobs;
+    unsigned depth;    /* of the calls of store__work_begin */
+    uint64_t began_ns; /* of the outermost one */
+    uint64_t clock_reads;
+    uint64_t round;
+    uint64_t round_ns; /* charged in this round */
+};
+
 struct replica_schedule {
+    struct store_tenant *tenant; /* NULL until the replica has worked */
+    struct store_turn chores[STORE_CHORE_COUNT];
+    uint64_t used_ns;           /* charged since it was opened */
     uint64_t deadline_ns;       /* when Paxos needs its next tick */
     size_t heap_at;             /* position in the deadline heap; 0: not in it */
     struct tc_list active_link; /* in store_schedule.active */
@@ -55,6 +88,7 @@ struct store_schedule {
     uint64_t measured_ns;  /* when `starving` was last computed */
     uint64_t starved_ns;   /* value of env.starved_ns at that time */
     struct store_elections elections;
+    struct store_time time;
 };
 
 #endif

@@ -16,6 +16,7 @@
 #include "engine/store/replica/wait.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/request/capture.h"
+#include "engine/store/request/condition.h"
 #include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/request/park.h"
@@ -274,7 +275,11 @@ static void write_op_run(struct write_op *op) {
         store__respond_redirect(op->s, op->token, why, op->r, /* is_range= */ false);
         return;
     }
-    err = store__decide(op->req, op->old, &op->s->scratch, &op->decision);
+    err = store__condition_check(op->s, op->req, op->old);
+    if (err == TC_EPENDING)
+        return;
+    if (err == TC_OK)
+        err = store__decide(op->req, op->old, &op->s->scratch, &op->decision);
     if (err == TC_OK)
         err = derive_rows(op);
     if (err != TC_OK)

@@ -29,8 +29,6 @@ enum {
     WORK_PER_PAGE_AHEAD = 8 << 10, /* the longer a scan has run, the further it reads ahead */
     SPARSE_ROWS_MIN = 4096,        /* passing over this many rows justifies a page of any size */
     SPARSE_ROWS_EXPIRED_MIN = 128, /* the same for a scan that has used all its time */
-    /* For a scan that has no room to pause. It allows a full page unless the filter is long. */
-    UNPAUSED_WORK_MAX = 4 * STORE_PAGE_BYTES_MAX,
 };
 
 struct paused_scan {
@@ -83,19 +81,26 @@ static void cut_short(struct store *s, uint64_t token, struct store_scan *scan,
     respond_page(s, token, scan);
 }
 
+/* A scan that has no room to pause starts over behind the paused ones, once. */
+static void wait_for_room(struct store *s, uint64_t token, struct store_scan *scan) {
+    if (store__request_may_park(s) && !store__request_is_resumed(s))
+        store__request_yield(s);
+    else
+        cut_short(s, token, scan, SPARSE_ROWS_MIN);
+}
+
 /* Run one slice, and respond unless the scan has to continue later. Returns true in that case. */
 static bool run_slice(struct store *s, uint64_t token, struct store_scan *scan, bool may_pause) {
     uint64_t work = scan->work, ahead = 1 + work / WORK_PER_PAGE_AHEAD;
     store__request_read_ahead(s, ahead < STORE_AHEAD_PAGES ? (uint32_t)ahead : STORE_AHEAD_PAGES);
-    uint64_t unpaused_max = s->options.readers > 0 ? UNPAUSED_WORK_MAX : 0;
-    tc_err err = store__scan_slice(scan, may_pause ? s->options.slice_bytes : unpaused_max);
+    tc_err err = store__scan_slice(scan, s->options.readers > 0 ? s->options.slice_bytes : 0);
     if (err == TC_OK) {
         respond_page(s, token, scan);
     } else if (err != TC_EPENDING) {
         store__replica_note_read(scan->r, err);
         store__respond_redirect(s, token, TC_EUNAVAILABLE, scan->r, /* is_range= */ true);
     } else if (!may_pause) {
-        cut_short(s, token, scan, SPARSE_ROWS_MIN);
+        wait_for_room(s, token, scan);
     } else if (scan->work > work) {
         store__request_progress(s);
     }
@@ -139,11 +144,13 @@ static void pause_scan(struct store *s, struct paused_scan *p) {
     store__request_continue_take(s, next);
 }
 
+/* Half of a group's room is kept for the scans that have waited for it. */
 static bool has_room_to_pause(const struct replica *r) {
-    size_t all = r->store->reading.view_count;
+    const size_t all = r->store->reading.view_count;
+    const size_t room =
+        all >= PAUSED_MAX / 2 ? PAUSED_GROUP_MAX / STORE_CROWDED_SHARE : PAUSED_GROUP_MAX;
     return store__request_may_park(r->store) && all < PAUSED_MAX &&
-           r->data.view_count <
-               PAUSED_GROUP_MAX / (all >= PAUSED_MAX / 2 ? STORE_CROWDED_SHARE : 1);
+           r->data.view_count < (store__request_is_resumed(r->store) ? room : room / 2);
 }
 
 static void begin_scan(struct store *s, struct replica *r, uint64_t token,

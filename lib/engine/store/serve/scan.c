@@ -7,6 +7,7 @@
 #include "engine/store/replica/aux.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/reading.h"
+#include "engine/store/request/condition.h"
 
 /* Work is measured in bytes, so that a scan pauses at the same rows in every run. */
 enum {
@@ -82,6 +83,7 @@ void store__scan_deinit(struct store_scan *scan) {
     tc_buf_deinit(&scan->bounds[0]);
     tc_buf_deinit(&scan->bounds[1]);
     tc_buf_deinit(&scan->position);
+    tc_buf_deinit(&scan->compared);
     tc_buf_deinit(&scan->trail.last);
     tc_buf_deinit(&scan->trail.previous);
     tc_buf_deinit(&scan->row);
@@ -101,16 +103,25 @@ static void append_item(struct store_scan *scan, struct tc_slice item) {
     tc_buf_append_slice(&scan->page.items, item);
 }
 
-/* Evaluate `item` for the row in scan->row, which becomes the page's last row. */
-static void evaluate(struct store_scan *scan, struct tc_slice key, struct tc_slice item) {
+/* Evaluate `item` for the row in scan->row, which becomes the page's last row. After TC_EPENDING,
+ * the next slice starts with the same row. */
+static tc_err evaluate(struct store_scan *scan, struct tc_slice key, struct tc_slice item) {
     const Tercet__Pb__RangeRequest *req = scan->req;
     struct store_page *p = &scan->page;
     TC_ASSERT(!p->more);
+    const tc_err matched =
+        store__condition_continue(scan->r->store, proto_slice(req->filter), item, &scan->compared);
+    if (matched == TC_EPENDING)
+        return matched;
+    tc_buf_clear(&scan->compared);
+    if (fetches(scan))
+        p->fetch_bytes +=
+            capacity_units(item_size_bytes(item), CAPACITY_READ_BYTES) * CAPACITY_READ_BYTES;
     p->scanned++;
     p->bytes += item_size_bytes(tc_buf_slice(&scan->row));
     scan->work +=
         (ROW_WORK + item.len) * (1 + (req->filter.len + req->projection.len) / PROGRAM_BYTES);
-    if (expr_match(proto_slice(req->filter), item)) {
+    if (matched == TC_OK) {
         p->count++;
         if (!req->count_only)
             append_item(scan, item);
@@ -124,6 +135,7 @@ static void evaluate(struct store_scan *scan, struct tc_slice key, struct tc_sli
     p->more = p->bytes >= STORE_PAGE_BYTES_MAX || p->items.len >= STORE_PAGE_BYTES_MAX ||
               (req->max_bytes > 0 && p->bytes >= req->max_bytes) ||
               (req->limit > 0 && p->scanned == req->limit);
+    return TC_OK;
 }
 
 static bool find_base_key(struct store_scan *scan, struct tc_slice row) {
@@ -143,11 +155,7 @@ static tc_err fetch_item(struct store_scan *scan, struct tc_slice *ret_item) {
         *ret_item = old->value;
     else
         TC_TRY(store__read_applied(scan->r, tc_buf_slice(&scan->base_key), ret_item));
-    if (ret_item->len == 0)
-        return TC_ECORRUPT;
-    scan->page.fetch_bytes +=
-        capacity_units(item_size_bytes(*ret_item), CAPACITY_READ_BYTES) * CAPACITY_READ_BYTES;
-    return TC_OK;
+    return ret_item->len > 0 ? TC_OK : TC_ECORRUPT;
 }
 
 /* Add a row to the page, unless it is a tombstone of a global index. */
@@ -165,8 +173,7 @@ static tc_err add_row(struct store_scan *scan, struct tc_slice key, struct tc_sl
     struct tc_slice item = tc_buf_slice(&scan->row);
     if (fetches(scan))
         TC_TRY(fetch_item(scan, &item));
-    evaluate(scan, key, item);
-    return TC_OK;
+    return evaluate(scan, key, item);
 }
 
 /* ---- walking */
@@ -203,7 +210,7 @@ static tc_err visit_current(struct store_scan *scan, struct lsm_cursor *c) {
     tc_err err = add_row(scan, tc_buf_slice(&c->key), value);
     if (err == TC_OK)
         move_past(scan, tc_buf_slice(&c->key));
-    else if (err == TC_EPENDING)
+    else if (err == TC_EPENDING && scan->compared.len == 0)
         prefetch_items(scan, c);
     return err;
 }

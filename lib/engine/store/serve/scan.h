@@ -29,6 +29,7 @@ struct store_scan {
     struct store_view view;
     struct tc_buf bounds[2];  /* of the span, once the scan is kept */
     struct tc_buf position;   /* the last key visited, including rows that are not evaluated */
+    struct tc_buf compared;   /* the progress of the filter on the next row */
     uint64_t work;            /* done so far, in bytes of plain rows */
     struct store_trail trail; /* tombstones and rows of other kinds */
 

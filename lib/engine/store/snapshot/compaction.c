@@ -12,6 +12,7 @@
 #include "engine/store/replica/replica.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 #include "env/fs.h"
 
 #include <stdlib.h>
@@ -33,7 +34,8 @@ struct compaction {
     struct store_job job;
     struct lsm_merge *merge;
     uint32_t step_pages;
-    bool is_rewrite; /* rewrites have their own limits, so that they never hold up other merges */
+    uint64_t step_ns; /* how long the last step took */
+    bool is_rewrite;  /* rewrites have their own limits, so that they never hold up other merges */
 };
 
 static uint64_t runs_from_bytes(const struct store *s) {
@@ -68,7 +70,9 @@ static void retry_later(struct replica *r) {
 
 static void run_step(struct store_job *j) {
     struct compaction *c = TC_CONTAINER(j, struct compaction, job);
+    const uint64_t began_ns = store__now_ns(j->r->store);
     lsm_merge_step(c->merge, c->step_pages);
+    c->step_ns = store__now_ns(j->r->store) - began_ns;
 }
 
 bool store_job_is_compaction(const struct store_job *j) {
@@ -97,11 +101,12 @@ static void step_done(struct store *s, struct store_job *j) {
         (void)end_compaction(r, c);
         return;
     }
+    store__job_charge(r, c->step_ns);
     if (lsm_merge_continue(r->tree, c->merge, /* abandon= */ !is_wanted(r))) {
         if (is_large_rewrite(c) && !is_congested(r))
             store__job_add_slow(s, r, j);
         else
-            store__job_add(s, r, j);
+            store__job_add_in_turn(r, j);
         return;
     }
     tc_err err = end_compaction(r, c);

@@ -2,12 +2,12 @@
  * them together with the decision. */
 #include "base/mutant.h"
 #include "core/cluster/format_levels.h"
-#include "core/expr/expr.h"
 #include "core/item/item.h"
 #include "engine/store/cluster/directory.h"
 #include "engine/store/group/replication.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/request/admit.h"
+#include "engine/store/request/condition.h"
 #include "engine/store/request/decide.h"
 #include "engine/store/request/derive.h"
 #include "engine/store/txn/close.h"
@@ -50,9 +50,12 @@ static bool evaluate_action(struct txn_op *op, size_t i, struct tc_slice *ret_it
         return false;
     }
     op->sizes[i].old_bytes = old.len ? (uint32_t)item_size_bytes(old) : 0;
-    if (a->op == TERCET__PB__ITEM_OP__ITEM_GET)
-        err = expr_match(proto_slice(a->condition), old) ? TC_OK : TC_ECONDITION;
-    else
+    err = store__condition_check(op->r->store, a, old);
+    if (err == TC_EPENDING) {
+        op->failure = err;
+        return false;
+    }
+    if (err == TC_OK && a->op != TERCET__PB__ITEM_OP__ITEM_GET)
         err = store__decide(a, old, &op->r->store->scratch, &d);
     bool fine = err == TC_OK || reject_action(op, i, err, &d.message, old);
     if (fine && d.op == ENTRY_PUT) {

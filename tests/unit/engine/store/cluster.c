@@ -67,6 +67,7 @@ void cluster_init(struct cluster *c, uint64_t seed, const struct store_options *
     memset(c, 0, sizeof *c);
     c->options = *options;
     c->epoch = 1;
+    c->table_id = 5;
     c->prng = tc_prng(seed);
     sim_clock_init(&c->clock, 1000000000, 1700000000000000000u);
     for (int i = 0; i < ALL_NODES; i++) {
@@ -425,7 +426,7 @@ void cluster_create_group_as(struct cluster *c, uint64_t group_id) {
     char addr[NODES][24], zone[NODES][2];
     Tercet__Pb__Partition p = TERCET__PB__PARTITION__INIT;
     p.group_id = group_id;
-    p.table_id = 5;
+    p.table_id = c->table_id;
     p.epoch = 1;
     for (int i = 0; i < NODES; i++) {
         tercet__pb__member__init(&members[i]);

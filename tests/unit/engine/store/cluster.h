@@ -51,7 +51,8 @@ struct cluster {
     struct store_options options;
     struct tc_map replies; /* token -> struct reply */
     uint64_t next_token;
-    uint64_t epoch; /* sent with each request; initially 1; 0 matches any epoch */
+    uint64_t epoch;    /* sent with each request; initially 1; 0 matches any epoch */
+    uint64_t table_id; /* of new groups */
     uint64_t next_id;
     uint64_t pushes;
     struct tc_prng prng;

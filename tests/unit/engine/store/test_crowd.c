@@ -1,6 +1,7 @@
 /* Throttling when the node of a leader or of a follower is overloaded (core/fair). */
 #include "cluster.h"
 
+#include "engine/store/schedule/turns.h"
 #include "engine/store/store_figures.h"
 
 #define PUT TERCET__PB__ITEM_OP__ITEM_PUT
@@ -18,12 +19,14 @@ static void start_cluster(struct cluster *c, uint64_t seed) {
 }
 
 /* Write once every STEP_MS for `ms`, while node `overloaded` reports a queueing delay of waited_ms.
- * Return the number of throttled writes. */
+ * The table keeps its leader busy. Return the number of throttled writes. */
 static int write_under_delay(struct cluster *c, int overloaded, uint64_t waited_ms, int ms) {
     int refused = 0, leader = cluster_wait_leader(c);
     for (int i = 0; i < ms / STEP_MS; i++) {
         struct op put = {.op = PUT, .key = i % 10, .value = "v"};
         store_report_round_time(c->nodes[overloaded].store, waited_ms * MS);
+        store__work_charge(store__find(c->nodes[leader].store, GID), STEP_MS * MS,
+                           store__now_ns(c->nodes[leader].store));
         refused += cluster_do(c, leader, &put) == TC_ETHROTTLED;
         cluster_run(c, STEP_MS);
     }

@@ -2,9 +2,11 @@
  * and entries that wait for pages. */
 #include "index_fixture.h"
 
-#include "core/expr/expr.h"
+#include "base/assert.h"
+#include "engine/store/node/readers.h"
 #include "engine/store/replica/view.h"
 #include "engine/store/request/park.h"
+#include "engine/store/schedule/turns.h"
 
 #include <stdio.h>
 
@@ -241,13 +243,18 @@ static uint64_t start_scan(struct cluster *c, Tercet__Pb__RangeRequest *req) {
 }
 
 /* Take the scan out of the rotation, so that it stays paused while the cluster runs. */
-static struct tc_list *suspend_scan(struct store *s) {
-    while (tc_list_empty(&s->request.turns)) {
+static struct store_turn *suspend_scan(struct store *s) {
+    struct tc_list *queue = &store__tenant(store__find(s, GID))->account.queues[TURNS_CONTINUED];
+    while (tc_list_empty(queue)) {
+        assert_false(tc_list_empty(&s->request.parked));
+        store_end_round(s);
+        if (!tc_list_empty(queue))
+            break;
         for (struct store_job *j; (j = store_read_take(s)) != NULL; store_job_done(s, j))
             store_job_run(j);
-        store_end_round(s);
+        store__readers_resume(s);
     }
-    return tc_list_pop_front(&s->request.turns);
+    return TC_CONTAINER(turns_take(queue), struct store_turn, entry);
 }
 
 static void put_collection(struct cluster *c) {
@@ -263,14 +270,14 @@ static void assert_scan_ignores_writes(struct cluster *c, Tercet__Pb__RangeReque
                                        const char *want) {
     struct store *s = c->nodes[index_leader(c, GID)].store;
     uint64_t token = start_scan(c, req);
-    struct tc_list *turn = suspend_scan(s);
+    struct store_turn *turn = suspend_scan(s);
     index_delete(c, GID, ITEM("a", "3", "3", ""));
     index_put(c, GID, ITEM("a", "4", "4", ""));
     index_put(c, GID, ITEM("a", "5", "0", ",\"x\":{\"S\":\"y\"}"));
     index_put(c, GID, ITEM("a", "7", "7", ""));
     index_delete(c, GID, ITEM("a", "1", "1", ""));
     index_delete(c, GID, ITEM("a", "9", "9", ""));
-    tc_list_push_back(&s->request.turns, turn);
+    store__turn_queue(turn, TURNS_CONTINUED);
     index_assert_page(cluster_wait(c, token), req, want);
 }
 
@@ -299,11 +306,11 @@ static void scan_ends_its_page_when_too_much_changes(void **state) {
         cluster_put(c, i, big);
     struct store *s = c->nodes[index_leader(c, GID)].store;
     uint64_t token = start_scan(c, &req), index = store__find(s, GID)->data.applied.index;
-    struct tc_list *turn = suspend_scan(s);
+    struct store_turn *turn = suspend_scan(s);
     for (int i = 0; i < count; i++)
         cluster_put(c, i, "small");
     assert_int_equal(s->reading.view_bytes, 0);
-    tc_list_push_back(&s->request.turns, turn);
+    store__turn_queue(turn, TURNS_CONTINUED);
     const struct reply *r = cluster_wait(c, token);
     assert_int_equal(r->err, TC_OK);
     Tercet__Pb__RangeReply *m =
@@ -324,39 +331,26 @@ static void assert_page_size(struct cluster *c, uint64_t token, uint32_t least, 
     tercet__pb__range_reply__free_unpacked(m, NULL);
 }
 
-static void make_long_filter(struct tc_buf *out) {
-    struct tc_buf text = {0}, diag = {0};
-    struct tc_arena scratch = {0};
-    struct expr_ctx ctx = {.scratch = &scratch};
-    for (int i = 0; i < 100; i++)
-        tc_buf_printf(&text, "%scontains(a, b%d)", i > 0 ? " OR " : "", i);
-    assert_int_equal(expr_compile(EXPR_CONDITION, tc_buf_slice(&text), &ctx, out, &diag), TC_OK);
-    tc_buf_deinit(&text);
-    tc_buf_deinit(&diag);
-    tc_arena_deinit(&scratch);
-}
-
-static void scan_that_cannot_pause_does_bounded_work(void **state) {
-    static char value[10000];
+static void scans_without_room_to_pause_wait_and_return_full_pages(void **state) {
     struct cluster *c = *state;
-    struct tc_buf filter = {0};
     Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
     struct store *s = c->nodes[cluster_wait_leader(c)].store;
-    memset(value, 'v', sizeof value - 1);
     btree_pool_hold(s->trees); /* keeps all pages cached */
-    for (int i = 0; i < 90; i++)
-        cluster_put(c, i, value);
+    for (int i = 0; i < 20; i++)
+        cluster_put(c, i, "value");
     req.group_id = GID;
-    for (size_t i = 0; s->reading.view_count == i; i++)
+    const uint64_t first = c->next_token + 1;
+    for (int i = 0; i < 100; i++)
         store_range_request(s, ++c->next_token, &req);
-    const uint64_t plain = c->next_token, filtered = ++c->next_token;
-    make_long_filter(&filter);
-    req.filter = proto_bytes(tc_buf_slice(&filter));
-    store_range_request(s, filtered, &req);
+    bool some_waited = false;
+    while (store_can_resume(s)) {
+        store_end_round(s);
+        some_waited = some_waited || s->request.parked_count > s->reading.view_count;
+    }
     btree_pool_release(s->trees);
-    assert_page_size(c, plain, 90, 90, /* more= */ false);
-    assert_page_size(c, filtered, 1, 45, /* more= */ true);
-    tc_buf_deinit(&filter);
+    assert_true(some_waited);
+    for (uint64_t token = first; token <= c->next_token; token++)
+        assert_page_size(c, token, 20, 20, /* more= */ false);
 }
 
 static void put_sparse_items(struct cluster *c, int count, int indexed_every) {
@@ -382,8 +376,8 @@ static void slow_scan_of_a_sparse_index_returns_its_few_rows(void **state) {
     struct store *s = c->nodes[index_leader(c, GID)].store;
     uint64_t token = start_scan(c, &req);
     for (int i = 0; i < 5000; i++) { /* each turn passes one row */
-        tc_list_push_back(&s->request.turns, suspend_scan(s));
-        assert_true(store__parked_take_turn(s));
+        struct store_turn *turn = suspend_scan(s);
+        turn->run(turn);
     }
     (void)suspend_scan(s);
     assert_page_size(c, token, 1, 59, /* more= */ true);
@@ -395,8 +389,8 @@ static const struct reply *scan_slowly(struct cluster *c, Tercet__Pb__RangeReque
     struct store *s = c->nodes[index_leader(c, GID)].store;
     uint64_t token = start_scan(c, req);
     for (int i = 0; i < turns; i++) {
-        tc_list_push_back(&s->request.turns, suspend_scan(s));
-        assert_true(store__parked_take_turn(s));
+        struct store_turn *turn = suspend_scan(s);
+        turn->run(turn);
     }
     (void)suspend_scan(s);
     return cluster_wait(c, token);
@@ -466,7 +460,7 @@ int read_tests(void) {
         TEST(paused_scan_sees_one_state),
         TEST(paused_index_scan_fetches_items_of_the_same_state),
         TEST(scan_ends_its_page_when_too_much_changes),
-        TEST(scan_that_cannot_pause_does_bounded_work),
+        TEST(scans_without_room_to_pause_wait_and_return_full_pages),
         TEST(slow_scan_of_a_sparse_index_returns_its_few_rows),
         TEST(slow_scan_without_rows_reports_its_position),
         TEST(bucket_scan_continues_across_pauses),

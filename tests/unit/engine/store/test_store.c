@@ -301,6 +301,7 @@ int watch_tests(void);
 int link_tests(void);
 int dedup_tests(void);
 int read_tests(void);
+int turn_tests(void);
 int save_tests(void);
 
 int main(void) {
@@ -343,6 +344,7 @@ int main(void) {
     failed += link_tests();
     failed += dedup_tests();
     failed += read_tests();
+    failed += turn_tests();
     failed += save_tests();
     return failed + chaos_tests();
 }

@@ -1,0 +1,1 @@
+tc_test(core_fair LINK core_fair)

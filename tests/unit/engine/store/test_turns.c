@@ -1,0 +1,200 @@
+/* Two tables on one store. Slices are so short that a round has one turn, and a turn one
+ * comparison. */
+#include "index_fixture.h"
+
+#include "core/expr/expr.h"
+#include "engine/store/request/park.h"
+#include "engine/store/schedule/turns.h"
+
+#include <stdio.h>
+
+#define GET TERCET__PB__ITEM_OP__ITEM_GET
+#define PUT TERCET__PB__ITEM_OP__ITEM_PUT
+
+enum {
+    OTHER_GID = 40,
+    FLOOD = 100,
+    TERMS = 100,
+};
+
+static int leader;
+static struct store *store;          /* the leader's */
+static struct tc_buf long_condition; /* true if the item has attribute a, which it tests first */
+
+static int setup(void **state) {
+    struct store_options options = index_options();
+    options.readers = 4;
+    options.slice_bytes = 1;
+    index_setup_with(state, &options);
+    struct cluster *c = *state;
+    c->table_id++;
+    cluster_create_group_as(c, OTHER_GID);
+    (void)index_leader(c, OTHER_GID);
+    cluster_put(c, 1, "one");
+    cluster_run(c, 1000);
+    leader = cluster_wait_leader(c);
+    store = c->nodes[leader].store;
+    c->one_round = true;
+    return 0;
+}
+
+static int compile_condition(void **state) {
+    (void)state;
+    struct tc_buf text = {0}, diag = {0};
+    struct tc_arena scratch = {0};
+    struct expr_ctx ctx = {.scratch = &scratch};
+    tc_buf_append_str(&text, "attribute_exists(a)");
+    for (int i = 1; i < TERMS; i++)
+        tc_buf_printf(&text, " AND pk <> b%d", i);
+    const tc_err err =
+        expr_compile(EXPR_CONDITION, tc_buf_slice(&text), &ctx, &long_condition, &diag);
+    tc_buf_deinit(&text);
+    tc_buf_deinit(&diag);
+    tc_arena_deinit(&scratch);
+    return err != TC_OK;
+}
+
+static uint64_t read_group(struct cluster *c, uint64_t group_id) {
+    return index_send(c, leader, group_id, GET, ITEM("a", "1", "1", ""), 0);
+}
+
+/* Queue FLOOD writes, and return the first one's token. */
+static uint64_t queue_flood(struct cluster *c) {
+    (void)read_group(c, GID); /* uses up the round */
+    const uint64_t first = c->next_token + 1;
+    for (int i = 0; i < FLOOD; i++)
+        (void)cluster_send(c, leader, &(struct op){.op = PUT, .key = 1, .value = "flood"});
+    assert_int_equal(store__find(store, GID)->request.queued_count, FLOOD);
+    return first;
+}
+
+static void assert_flood_ends(struct cluster *c, uint64_t first, tc_err err) {
+    for (uint64_t i = 0; i < FLOOD; i++)
+        assert_int_equal(cluster_wait(c, first + i)->err, err);
+    assert_int_equal(store->request.queued_bytes, 0);
+}
+
+static void reads_of_another_table_pass_a_flood(void **state) {
+    struct cluster *c = *state;
+    const uint64_t first = queue_flood(c);
+    const uint64_t direct = read_group(c, OTHER_GID), queued = read_group(c, OTHER_GID);
+    assert_int_equal(store__find(store, OTHER_GID)->request.queued_count, 1);
+    for (int i = 0; i < FLOOD && cluster_peek(c, queued) == NULL; i++)
+        cluster_drain(c, &c->nodes[leader]);
+    assert_int_equal(cluster_wait(c, direct)->err, TC_OK);
+    assert_int_equal(cluster_wait(c, queued)->err, TC_OK);
+    assert_true(store__find(store, GID)->request.queued_count > FLOOD / 2);
+    assert_flood_ends(c, first, TC_OK);
+}
+
+static void queued_requests_expire_without_running(void **state) {
+    struct cluster *c = *state;
+    const uint64_t first = queue_flood(c);
+    c->clock.now_ns += (uint64_t)STORE_PARKED_MS_MAX * STORE_MS_NS;
+    assert_flood_ends(c, first, TC_EBUSY);
+    assert_string_equal(cluster_get(c, 1), "one");
+}
+
+static void deleting_a_replica_answers_its_queued_requests(void **state) {
+    struct cluster *c = *state;
+    const uint64_t first = queue_flood(c);
+    assert_int_equal(store_delete_replica(store, GID), TC_OK);
+    assert_flood_ends(c, first, TC_EMOVED);
+    assert_int_equal(cluster_wait(c, read_group(c, OTHER_GID))->err, TC_OK);
+}
+
+/* Check that the request pauses, and replace the item meanwhile. */
+static void change_item_during(struct cluster *c, uint64_t token, const char *value) {
+    for (int i = 0; i < 3; i++)
+        cluster_drain(c, &c->nodes[leader]);
+    assert_int_equal(store->request.parked_count, 1);
+    assert_null(cluster_peek(c, token));
+    assert_int_equal(cluster_do(c, leader, &(struct op){.op = PUT, .key = 1, .value = value}),
+                     TC_OK);
+}
+
+static void a_filter_pauses_within_an_item_and_keeps_its_version(void **state) {
+    struct cluster *c = *state;
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    const uint64_t token = ++c->next_token;
+    req.group_id = GID;
+    req.filter = proto_bytes(tc_buf_slice(&long_condition));
+    store_range_request(store, token, &req);
+    change_item_during(c, token, NULL);
+    assert_null(cluster_peek(c, token));
+    const struct reply *r = cluster_wait(c, token);
+    assert_int_equal(r->err, TC_OK);
+    Tercet__Pb__RangeReply *m =
+        tercet__pb__range_reply__unpack(NULL, r->payload.len, r->payload.data);
+    assert_true(m->scanned == 1 && m->count == 1);
+    assert_non_null(memmem(m->items.data, m->items.len, "one", 3));
+    tercet__pb__range_reply__free_unpacked(m, NULL);
+}
+
+static uint64_t delete_conditionally(struct cluster *c) {
+    Tercet__Pb__ItemRequest req = TERCET__PB__ITEM_REQUEST__INIT;
+    struct tc_buf key = {0};
+    const uint64_t id[2] = {++c->next_id, 53};
+    cluster_make_key(&key, 1);
+    req.group_id = GID;
+    req.op = TERCET__PB__ITEM_OP__ITEM_DELETE;
+    req.request_id = proto_bytes(tc_slice(id, sizeof id));
+    req.key = proto_bytes(tc_buf_slice(&key));
+    req.condition = proto_bytes(tc_buf_slice(&long_condition));
+    store_item_request(store, ++c->next_token, &req);
+    tc_buf_deinit(&key);
+    return c->next_token;
+}
+
+static void a_paused_condition_sees_a_change_of_the_item(void **state) {
+    struct cluster *c = *state;
+    const uint64_t token = delete_conditionally(c);
+    change_item_during(c, token, NULL);
+    assert_int_equal(cluster_wait(c, token)->err, TC_ECONDITION);
+}
+
+static void a_condition_ends_although_the_item_keeps_changing(void **state) {
+    struct cluster *c = *state;
+    const uint64_t token = delete_conditionally(c);
+    change_item_during(c, token, "two");
+    for (int i = 0; cluster_peek(c, token) == NULL; i++) {
+        char value[16];
+        snprintf(value, sizeof value, "%d", i);
+        cluster_put(c, 1, value);
+    }
+    assert_int_equal(cluster_peek(c, token)->err, TC_OK);
+}
+
+/* Both tables consume the same capacity units. */
+static void overload_throttles_only_the_table_that_uses_the_time(void **state) {
+    struct cluster *c = *state;
+    const uint64_t ms_ns = STORE_MS_NS;
+    int throttled = 0;
+    for (int i = 0; i < 300; i++) {
+        store_report_round_time(store, 200 * ms_ns);
+        store__work_charge(store__find(store, GID), 8 * ms_ns, store__now_ns(store));
+        store__work_charge(store__find(store, OTHER_GID), 2 * ms_ns, store__now_ns(store));
+        throttled += cluster_wait(c, read_group(c, GID))->err == TC_ETHROTTLED;
+        assert_int_equal(cluster_wait(c, read_group(c, OTHER_GID))->err, TC_OK);
+        cluster_run(c, 10);
+    }
+    assert_true(throttled > 50);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, index_teardown)
+
+int turn_tests(void);
+int turn_tests(void) {
+    const struct CMUnitTest tests[] = {
+        TEST(reads_of_another_table_pass_a_flood),
+        TEST(queued_requests_expire_without_running),
+        TEST(deleting_a_replica_answers_its_queued_requests),
+        TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
+        TEST(a_paused_condition_sees_a_change_of_the_item),
+        TEST(a_condition_ends_although_the_item_keeps_changing),
+        TEST(overload_throttles_only_the_table_that_uses_the_time),
+    };
+    const int failed = cmocka_run_group_tests_name("turns", tests, compile_condition, NULL);
+    tc_buf_deinit(&long_condition);
+    return failed;
+}
