@@ -18,7 +18,7 @@
  * duplicate writes by that ID (docs/internals/decisions/0002).
  *
  * Threads: all functions are thread-safe, and one instance serves all event loops. Callbacks run on
- * an RPC thread, on the retry thread, or synchronously in the caller. They must not block.
+ * an RPC thread, the retry thread or the pool, or synchronously in the caller. They must not block.
  * Memory: the caller owns each route_find and route_call. This module does not access the struct
  * after invoking its callback.
  */
@@ -46,6 +46,7 @@ enum {
 
 #define ROUTE_PASS_NS UINT64_C(20000000000)
 
+struct compute_pool;
 struct route;
 struct tracing;
 
@@ -62,7 +63,8 @@ struct route_config {
     const struct daemon_addrs *memds;
     struct daemon_log *log; /* may be NULL */
     const char *zone;
-    size_t partitions_max; /* 0: ROUTE_PARTITIONS_MAX */
+    size_t partitions_max;     /* 0: ROUTE_PARTITIONS_MAX */
+    struct compute_pool *pool; /* handles large responses; may be NULL */
 };
 
 /* Data that a caller has derived from a table record. It is freed with the record. */

@@ -251,9 +251,8 @@ static void apply_routing_hint(struct route *r, const Tercet__Pb__Partition *mov
     pthread_mutex_unlock(&r->lock);
 }
 
-static void handle_attempt_result(struct route *r, struct route_call *c, tc_err err,
-                                  const ProtobufCMessage *reply,
-                                  const Tercet__Pb__Partition *moved) {
+void route__attempt_ended(struct route *r, struct route_call *c, tc_err err,
+                          const ProtobufCMessage *reply, const Tercet__Pb__Partition *moved) {
     route__trace_end(c, err, reply);
     c->attempts++;
     if (err == TC_ECORRUPT && !proto_checksum_verify(request_of(c))) {
@@ -310,92 +309,6 @@ static void handle_attempt_result(struct route *r, struct route_call *c, tc_err 
     }
 }
 
-static const ProtobufCMessageDescriptor *reply_type(enum route_call_kind kind) {
-    switch (kind) {
-    case ROUTE_ITEM:
-        return &tercet__pb__item_reply__descriptor;
-    case ROUTE_RANGE:
-        return &tercet__pb__range_reply__descriptor;
-    case ROUTE_TXN:
-        return &tercet__pb__txn_reply__descriptor;
-    case ROUTE_GLOBAL:
-        return &tercet__pb__group_reply__descriptor;
-    case ROUTE_INDEX:
-        break;
-    }
-    return &tercet__pb__index_reply__descriptor;
-}
-
-static const Tercet__Pb__Partition *routing_hint_of(enum route_call_kind kind,
-                                                    const ProtobufCMessage *reply) {
-    switch (kind) {
-    case ROUTE_ITEM:
-        return ((const Tercet__Pb__ItemReply *)reply)->moved;
-    case ROUTE_RANGE:
-        return ((const Tercet__Pb__RangeReply *)reply)->moved;
-    case ROUTE_TXN:
-        return ((const Tercet__Pb__TxnReply *)reply)->moved;
-    case ROUTE_GLOBAL:
-        return ((const Tercet__Pb__GroupReply *)reply)->moved;
-    case ROUTE_INDEX:
-        break;
-    }
-    return ((const Tercet__Pb__IndexReply *)reply)->moved;
-}
-
-static void save_fencing_token(struct route *r, const struct route_call *c,
-                               const Tercet__Pb__TxnPass *pass) {
-    if (pass == NULL || c->partition == NULL)
-        return;
-    pthread_mutex_lock(&r->lock);
-    c->partition->pass =
-        (struct route_fencing_token){pass->group_id, pass->term, pass->number, pass->claims_tokens};
-    c->partition->pass_ns = daemon_now_ns();
-    pthread_mutex_unlock(&r->lock);
-}
-
-bool route_cached_fencing_token(struct route *r, uint64_t table_id, struct tc_slice key,
-                                struct route_fencing_token *ret_pass) {
-    pthread_mutex_lock(&r->lock);
-    struct route_partition *p = route__partition_get(r, table_id, key, /* before= */ false);
-    bool fresh = p && p->pass_ns != 0 && daemon_now_ns() < p->pass_ns + ROUTE_PASS_NS;
-    if (fresh)
-        *ret_pass = p->pass;
-    pthread_mutex_unlock(&r->lock);
-    route__partition_unref(p);
-    return fresh;
-}
-
-/* Return NULL if the reply is damaged. */
-static ProtobufCMessage *unpack_reply(struct route_call *c, const struct rpc_reply *reply) {
-    ProtobufCMessage *message =
-        proto_unpack(reply_type(c->kind), NULL, reply->payload.len, reply->payload.data);
-    if (message && reply->err == TC_OK && c->copy)
-        c->copy(c, message);
-    if (proto_checksum_verify(message))
-        return message;
-    protobuf_c_message_free_unpacked(message, NULL);
-    return NULL;
-}
-
-static void on_storage_response(void *user, const struct rpc_reply *reply) {
-    struct route_call *c = user;
-    struct route *r = c->route;
-    ProtobufCMessage *message = NULL;
-    tc_err err = reply->err;
-    route__trace_response(c);
-    if (reply->from_peer) {
-        message = unpack_reply(c, reply);
-        if (message == NULL)
-            err = TC_EUNKNOWN;
-    }
-    if (message && c->kind == ROUTE_TXN)
-        save_fencing_token(r, c, ((const Tercet__Pb__TxnReply *)message)->pass);
-    handle_attempt_result(r, c, err, message, message ? routing_hint_of(c->kind, message) : NULL);
-    if (message)
-        protobuf_c_message_free_unpacked(message, NULL);
-}
-
 /* Return true if the request has keys outside its partition. The caller must then split it again.
  */
 static bool spans_partitions(const struct route_call *c) {
@@ -423,8 +336,9 @@ static tc_err send_request(struct route_call *c, struct rpc_peer *peer, uint32_t
     proto_checksum_append(&packed, request);
     if (c->trace != NULL && c->trace->context.is_sampled)
         tracing_propagate(c->trace, c->span.id, &packed);
-    const tc_err err =
-        rpc_peer_request(peer, kind, tc_buf_slice(&packed), deadline_ms, on_storage_response, c);
+    route__note_message(c->route, c->table_id, packed.len);
+    const tc_err err = rpc_peer_request(peer, kind, tc_buf_slice(&packed), deadline_ms,
+                                        route__on_storage_response, c);
     tc_buf_deinit(&packed);
     return err;
 }
@@ -478,11 +392,11 @@ static void send_attempt(struct route *r, struct route_call *c) {
     }
     uint64_t left_ms = (c->deadline_ns - now_ns) / 1000000u + 1;
     const Tercet__Pb__Member *m = choose_replica(r, c, now_ns);
-    struct rpc_peer *peer = m ? route__peer(r, m->addr) : NULL;
+    struct rpc_peer *peer = m ? route__peer(r, m->addr, c->table_id) : NULL;
     route__trace_attempt(c, m ? m->addr : "", now_ns);
     tc_err err =
         peer ? send_to(c, peer, (uint32_t)(left_ms < ROUTE_ATTEMPT_MS ? left_ms : ROUTE_ATTEMPT_MS))
              : TC_EUNAVAILABLE;
     if (err != TC_OK)
-        handle_attempt_result(r, c, err, NULL, NULL);
+        route__attempt_ended(r, c, err, NULL, NULL);
 }

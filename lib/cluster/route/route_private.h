@@ -9,6 +9,7 @@
 #include "cluster/route/route.h"
 #include "core/clocks/follower.h"
 #include "core/cluster/cluster_limits.h"
+#include "core/turns/turns.h"
 #include "daemon/rpc/peers.h"
 #include "daemon/worker.h"
 #include "engine/system/system.h"
@@ -18,7 +19,9 @@
 
 enum {
     ROUTE__PEERS_KEPT = 256, /* beyond this, a new stream replaces one that is idle and broken */
-    ROUTE__PEERS_MAX = 2 * CLUSTER_STORES_MAX, /* leaves room for addresses that stores have left */
+    ROUTE__TRAFFIC_SLOTS = 1021,
+    ROUTE__PEERS_MAX =
+        4 * CLUSTER_STORES_MAX, /* two each, and as many for addresses that stores have left */
     /* Idle time before a stream may be closed. A sender holds a peer for only microseconds. */
     ROUTE__PEER_IDLE_S = 600,
     ROUTE__DELETED_MAX = 32,
@@ -93,7 +96,8 @@ struct route__deleted {
 struct route {
     struct route_config config;
     pthread_mutex_t lock;
-    pthread_mutex_t peers_lock; /* guards peers; taken without route.lock */
+    pthread_mutex_t peers_lock; /* guards peers and traffic; taken without route.lock */
+    struct turns_use traffic[ROUTE__TRAFFIC_SLOTS]; /* bytes by table id; tables may share a slot */
     bool closing;         /* set by route_stop: reject finds and calls, and send no more lookups */
     struct tc_map tables; /* name -> struct route_table */
     struct tc_map partitions; /* table id -> struct route__partitions */
@@ -253,9 +257,17 @@ void route__retry_find(struct route *r, struct route_find *f, uint64_t delay_ns)
 void route__retry_flush(struct route *r, uint64_t at_ns);
 uint64_t route__retry_run(void *user, void **entries, size_t count, uint64_t now_ns);
 
+/* route_reply.c: the rpc_reply_fn of an attempt. `user` is the call. */
+void route__on_storage_response(void *user, const struct rpc_reply *reply);
+/* route_call.c: finish or retry the call. `reply` and its routing hint `moved` may be NULL. */
+void route__attempt_ended(struct route *r, struct route_call *c, tc_err err,
+                          const ProtobufCMessage *reply, const Tercet__Pb__Partition *moved);
+
 /* route_peers.c: return the stream to a storage node, opening it on first use. Returns NULL if the
  * address is invalid or too many streams are open. */
-struct rpc_peer *route__peer(struct route *r, const char *addr);
+struct rpc_peer *route__peer(struct route *r, const char *addr, uint64_t table_id);
+/* Count a request or response toward its table's traffic, by which route__peer chooses. */
+void route__note_message(struct route *r, uint64_t table_id, size_t bytes);
 /* Close the connection that was evicted from the peer table (route.retired), if there is one. Runs
  * on the retry thread. */
 void route__peers_close_retired(struct route *r);

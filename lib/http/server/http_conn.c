@@ -215,7 +215,7 @@ void http__conn_try_send(struct http_conn *c) {
     if (c->ssl != NULL)
         ERR_clear_error(); /* other users of OpenSSL on this thread may have left errors */
     c->broken = !http__send(c);
-    if (c->broken || c->blocked || is_over(c))
+    if (c->broken || c->blocked || c->has_more || is_over(c))
         return;
     tc_list_remove(&c->dirty);
     rearm_timer(c);
@@ -245,7 +245,7 @@ void http__conn_pump(struct http_conn *c) {
     /* Responses completed on this thread marked the connection dirty again, but were already
      * sent. */
     tc_list_remove(&c->dirty);
-    if (c->readable && !c->held)
+    if ((c->readable && !c->held) || c->has_more)
         http__conn_mark_dirty(c);
     rearm_timer(c);
 }

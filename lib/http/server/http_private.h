@@ -12,7 +12,8 @@
 
 enum {
     HTTP__SCRATCH_BYTES = 64 * 1024,
-    HTTP__READ_BUDGET_BYTES = 256 * 1024,    /* per connection and loop iteration */
+    HTTP__READ_BUDGET_BYTES = 64 * 1024, /* per connection and loop iteration */
+    HTTP__WRITE_BUDGET_BYTES = 128 * 1024,
     HTTP__INLINE_BODY_BYTES_MAX = 64 * 1024, /* bodies up to this size share their head's buffer */
     HTTP__POOL_COUNT_MAX = 256,              /* idle request structs kept per loop */
     HTTP__KEEP_BYTES_MAX = 64 * 1024,        /* larger buffers are not kept in the pool */
@@ -63,6 +64,7 @@ struct http_conn {
     bool hung_up;            /* the peer has stopped sending; read on until end of file */
     bool peer_closed;        /* end of file was read */
     bool blocked;            /* the socket's send buffer is full */
+    bool has_more;           /* the last write ended with its budget */
     bool broken;             /* a write failed on another thread */
     struct http_request *current; /* the request whose body is being read; also in queue */
     struct http_chunked chunked;

@@ -132,13 +132,33 @@ static bool send_continue(struct http_conn *c) {
     return http__io_write(c, &iov, 1, &len) == HTTP__IO_OK && len == iov.iov_len;
 }
 
+/* Shorten the vector to len_max bytes, and return its new count. */
+static int clip_iovec(struct iovec *iov, int count, size_t len_max) {
+    for (int i = 0; i < count; i++) {
+        if (iov[i].iov_len >= len_max) {
+            iov[i].iov_len = len_max;
+            return i + 1;
+        }
+        len_max -= iov[i].iov_len;
+    }
+    return count;
+}
+
+/* A draining server has no budget, because this may be the connection's last iteration. */
 bool http__send(struct http_conn *c) {
+    const bool draining = atomic_load_explicit(&c->loop->server->draining, memory_order_relaxed);
+    size_t sent_bytes = 0;
+    c->has_more = false;
     while (!c->blocked) {
         struct iovec iov[HTTP__IOV_COUNT_MAX];
         int count = gather_responses(c, iov);
         if (count == 0)
             return send_continue(c);
+        c->has_more = !draining && sent_bytes >= HTTP__WRITE_BUDGET_BYTES;
+        if (c->has_more)
+            return true;
         size_t len = 0;
+        count = clip_iovec(iov, count, HTTP__WRITE_BUDGET_BYTES);
         enum http__io io = http__io_write(c, iov, count, &len);
         if (io == HTTP__IO_AGAIN) {
             c->blocked = true;
@@ -150,6 +170,7 @@ bool http__send(struct http_conn *c) {
         if (c->timer_kind == HTTP__TIMER_WRITE)
             c->timer_kind = HTTP__TIMER_NONE;
         consume_sent_bytes(c, len);
+        sent_bytes += len;
         if (c->state == HTTP__LINGER)
             return true;
     }

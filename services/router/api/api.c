@@ -20,12 +20,14 @@ struct api *api_new(const struct api_config *config) {
     a->first =
         (struct api_credentials){.list = config->credentials, .count = config->credential_count};
     a->credentials = &a->first;
-    for (unsigned i = 0; i < config->loop_count; i++) {
+    const unsigned thread_count = config->loop_count + config->pool_thread_count;
+    a->threads = tc_calloc(thread_count, sizeof *a->threads);
+    for (unsigned i = 0; i < thread_count; i++) {
         uint64_t seed = i;
         ssize_t got = getrandom(&seed, sizeof seed, 0);
         (void)got; /* request ids need not be secret */
-        a->loops[i].ids = tc_prng(seed);
-        a->loops[i].sigv4 = sigv4_new();
+        a->threads[i].ids = tc_prng(seed);
+        a->threads[i].sigv4 = sigv4_new();
     }
     return a;
 }
@@ -37,10 +39,11 @@ void api_set_credentials(struct api *a, const struct api_credentials *credential
 void api_free(struct api *a) {
     if (a == NULL)
         return;
-    for (unsigned i = 0; i < a->config.loop_count; i++) {
-        sigv4_free(a->loops[i].sigv4);
-        api_decoder_deinit(&a->loops[i].decoder);
+    for (unsigned i = 0; i < a->config.loop_count + a->config.pool_thread_count; i++) {
+        sigv4_free(a->threads[i].sigv4);
+        api_decoder_deinit(&a->threads[i].decoder);
     }
+    free(a->threads);
     free(a);
 }
 
@@ -210,7 +213,7 @@ static bool get_plain_body(struct api_request *req, struct tc_slice *ret_body) {
 }
 
 static void decode_and_execute(struct api_request *req) {
-    struct api_decoder *d = &req->api->loops[req->loop_index].decoder;
+    struct api_decoder *d = &req->api->threads[req->thread_index].decoder;
     struct api_op_info op = *req->op;
     struct tc_slice body;
     if (!get_plain_body(req, &body))
@@ -229,7 +232,6 @@ static void decode_and_execute(struct api_request *req) {
     req->arns = d->arns;
     req->named_table = d->named_table;
     req->checksums = d->checksums;
-    req->http->expected_bytes = expected_bytes(req->op);
     req->api->config.executor.execute(req->api->config.executor.user, req);
 }
 
@@ -242,9 +244,9 @@ static struct api_request *request_new(struct api *a, struct http_request *r, co
     req->arena = &r->arena;
     req->out = &r->answer;
     req->content_type = type;
-    req->loop_index = r->loop_index;
+    req->thread_index = r->loop_index;
     req->started_ns = posix_mono_ns();
-    api__request_id(&a->loops[r->loop_index].ids, req->request_id);
+    api__request_id(&a->threads[r->loop_index].ids, req->request_id);
     if (http_head_get(r->head, TC_SLICE_LIT("host"), &req->host) && !tc_utf8_valid(req->host))
         req->host = TC_SLICE_EMPTY;
     return req;
@@ -284,6 +286,15 @@ static void reject_request(struct api_request *req, enum api_error error, struct
         api_fail_with(req, error, text, TC_SLICE_EMPTY);
 }
 
+static void serve_call(struct api_request *req) {
+    enum api_error error = api__authenticate(req);
+    if (error != API_OK)
+        reject_request(req, error,
+                       tc_buf_slice(&req->api->threads[req->thread_index].decoder.text));
+    else
+        decode_and_execute(req);
+}
+
 void api__call(struct api *a, struct http_request *r, const char *type) {
     struct api_request *req = request_new(a, r, type);
     const struct tc_slice explain = TC_SLICE_LIT(API_EXPLAIN_NAME ".");
@@ -297,9 +308,6 @@ void api__call(struct api *a, struct http_request *r, const char *type) {
         reject_request(req, API_UNKNOWN_OPERATION, TC_SLICE_EMPTY);
         return;
     }
-    enum api_error error = api__authenticate(req);
-    if (error != API_OK)
-        reject_request(req, error, tc_buf_slice(&a->loops[req->loop_index].decoder.text));
-    else
-        decode_and_execute(req);
+    r->expected_bytes = expected_bytes(req->op);
+    api__schedule(req, serve_call);
 }

@@ -5,10 +5,10 @@
  * The executor then either writes the body to req->out with api_write_* and calls api_complete, or
  * calls api_fail.
  *
- * Threads: api_handle runs on the HTTP loop threads and keeps separate state for each. A request
- * must be completed exactly once, from any thread, during `execute` or later.
- * Memory: req, its input and req->arena are valid until completion. Only the thread that is
- * executing a request may allocate from its arena.
+ * Threads: api_handle runs on the HTTP loop threads, and passes large requests to the pool. Each of
+ * these threads has its own state. A request must be completed exactly once, from any thread,
+ * during `execute` or later. Memory: req, its input and req->arena are valid until completion. Only
+ * the thread that is executing a request may allocate from its arena.
  */
 #ifndef TC_ROUTER_API_H
 #define TC_ROUTER_API_H
@@ -31,6 +31,7 @@ enum {
 struct access_request;
 struct api;
 struct api_identities;
+struct compute_pool;
 struct iam_caller;
 struct tracing;
 
@@ -51,7 +52,7 @@ struct api_request {
     struct tc_slice named_table; /* the table that a management request names; may be empty */
     const char *content_type;    /* of the request, and also of the response */
     struct tc_slice host;        /* Host header; for DescribeEndpoints */
-    unsigned loop_index;
+    unsigned thread_index; /* of the loop that decodes it; the pool's threads follow the loops */
     char request_id[API_REQUEST_ID_CHARS + 1];
     uint64_t started_ns; /* monotonic */
     uint64_t started_s; /* Unix time, by which the signature, the session and policies are judged */
@@ -106,6 +107,8 @@ struct api_config {
     const struct api_identities *identities; /* NULL: only the credentials above exist */
     const char *region;                      /* shown in the response to GET / */
     unsigned loop_count;
+    struct compute_pool *pool; /* may be NULL */
+    unsigned pool_thread_count;
     const struct api_op_info *(*find_op)(struct tc_slice target); /* returns NULL if unknown */
     struct api_executor executor;
     struct api_observer observer; /* observer.done may be NULL */
@@ -136,6 +139,8 @@ bool api_reserve_output(struct api_request *req);
 void api_complete(struct api_request *req);
 /* Respond with what another region's router responded, and free req. */
 void api_relay(struct api_request *req, unsigned status, struct tc_slice body);
+/* Return true if the client has hung up. Call it only before `execute` returns. */
+bool api_is_abandoned(const struct api_request *req);
 /* Return true if another region has forwarded the request. */
 bool api_is_forwarded(const struct http_request *r);
 /* Respond with an exception, discarding the contents of req->out. */

@@ -75,15 +75,16 @@ _Static_assert(sizeof(struct http_header) == sizeof(struct sigv4_header) &&
                    (int)SIGV4_HEADER_COUNT_MAX >= (int)HTTP_HEADER_COUNT_MAX,
                "headers are handed over in place");
 
-static enum api_error reject(struct api__loop *loop, enum api_error error, const char *message) {
-    tc_buf_clear(&loop->decoder.text);
-    tc_buf_append_str(&loop->decoder.text, message);
+static enum api_error reject(struct api__thread *thread, enum api_error error,
+                             const char *message) {
+    tc_buf_clear(&thread->decoder.text);
+    tc_buf_append_str(&thread->decoder.text, message);
     return error;
 }
 
 static enum api_error authenticate(struct api_request *req, struct tc_slice service) {
     struct api *a = req->api;
-    struct api__loop *loop = &a->loops[req->loop_index];
+    struct api__thread *thread = &a->threads[req->thread_index];
     const struct http_head *head = req->http->head;
     struct lookup lookup = {.credentials = __atomic_load_n(&a->credentials, __ATOMIC_ACQUIRE),
                             .req = req};
@@ -104,7 +105,7 @@ static enum api_error authenticate(struct api_request *req, struct tc_slice serv
     };
     bool sure = now_s(a, &params.now_s);
     req->started_s = params.now_s;
-    enum sigv4_verdict verdict = sigv4_verify(loop->sigv4, &params, &who);
+    enum sigv4_verdict verdict = sigv4_verify(thread->sigv4, &params, &who);
     if (verdict == SIGV4_MISMATCH && lookup.is_unknown_key)
         verdict = SIGV4_UNKNOWN_KEY; /* it matched no secret that unknown keys may use */
     req->key_id = who.key_id;
@@ -114,14 +115,14 @@ static enum api_error authenticate(struct api_request *req, struct tc_slice serv
     req->caller_hold = lookup.issued.hold;
     req->caller = verdict == SIGV4_OK ? lookup.issued.caller : NULL;
     if (lookup.issued.error != API_OK)
-        return reject(loop, lookup.issued.error, lookup.issued.message);
+        return reject(thread, lookup.issued.error, lookup.issued.message);
     if (verdict != SIGV4_OK) {
-        tc_buf_clear(&loop->decoder.text);
-        sigv4_explain(loop->sigv4, &params, verdict, &loop->decoder.text);
+        tc_buf_clear(&thread->decoder.text);
+        sigv4_explain(thread->sigv4, &params, verdict, &thread->decoder.text);
     }
     /* Sessions and policies depend on the time too. */
     if (!sure && (verdict == SIGV4_EXPIRED || verdict == SIGV4_NOT_YET || req->caller != NULL))
-        return reject(loop, API_SERVICE_UNAVAILABLE,
+        return reject(thread, API_SERVICE_UNAVAILABLE,
                       "The router has not learned the cluster's time yet; retry the request");
     return error_of(verdict);
 }
@@ -133,7 +134,7 @@ enum api_error api__authenticate(struct api_request *req) {
 enum api_error api_query_authenticate(struct api_request *req, const char *service,
                                       struct tc_slice *ret_message) {
     const enum api_error error = authenticate(req, tc_slice_str(service));
-    *ret_message = tc_buf_slice(&req->api->loops[req->loop_index].decoder.text);
+    *ret_message = tc_buf_slice(&req->api->threads[req->thread_index].decoder.text);
     return error;
 }
 

@@ -6,7 +6,7 @@
 static void send_response(struct api *a, struct http_request *r, unsigned status,
                           const char *type) {
     char id[API_REQUEST_ID_CHARS + 1];
-    api__request_id(&a->loops[r->loop_index].ids, id);
+    api__request_id(&a->threads[r->loop_index].ids, id);
     api__respond(r, status, type, id);
 }
 

@@ -18,7 +18,7 @@ struct api_key {
 };
 
 struct api_identities {
-    /* Called on the request's loop thread. */
+    /* Called on the thread that decodes the request. */
     struct api_key (*find_key)(void *user, const struct api_request *req, struct tc_slice key_id);
     void (*release)(void *hold); /* thread-safe */
     /* Serve a form-encoded call, whose `op` is NULL, and end it with api_query_respond. */

@@ -14,7 +14,7 @@ enum {
     API__GZIP_BYTES_MIN = 4096,
 };
 
-struct api__loop {
+struct api__thread {
     struct sigv4 *sigv4;
     struct api_decoder decoder;
     struct tc_prng ids;
@@ -24,14 +24,17 @@ struct api {
     struct api_config config;
     struct api_credentials first;              /* the credentials from config */
     const struct api_credentials *credentials; /* the current ones; atomic */
-    struct api__loop loops[HTTP_LOOP_COUNT_MAX];
+    struct api__thread *threads;               /* see api_request.thread_index */
 };
 
 /* api_auth.c: verify the signature and record the key that signed. On failure, the message is in
- * the text buffer of the loop's decoder. */
+ * the text buffer of the thread's decoder. */
 enum api_error api__authenticate(struct api_request *req);
 /* Drop the request's reference to its caller, if it has one. */
 void api__release_caller(const struct api_request *req);
+
+/* api_large.c: call `serve` in the pool if the request is large, and otherwise at once. */
+void api__schedule(struct api_request *req, void (*serve)(struct api_request *req));
 
 /* api.c: serve an API call. `type` is the media type of both the request and the response. */
 void api__call(struct api *a, struct http_request *r, const char *type);

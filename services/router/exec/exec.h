@@ -1,8 +1,8 @@
 /* exec: executes decoded API requests. It looks up the table, builds the storage key, compiles the
  * expressions, applies admission control, calls storage, charges capacity and writes the response.
  *
- * Threads: exec_execute is called on an HTTP loop thread. A request continues on whichever RPC or
- * retry thread receives its next response. One thread owns a request at a time, except that the
+ * Threads: exec_execute is called on an HTTP loop or in the pool. A request continues on whichever
+ * thread handles its next response. One thread owns a request at a time, except that the
  * parts of a batch or transaction finish concurrently and count down atomically. Nothing blocks.
  * Memory: per-request state is in the request's arena. Growing buffers are freed on completion.
  */
@@ -58,6 +58,7 @@ struct exec_regions {
 struct exec {
     struct route *route;
     struct admit *admit;
+    struct compute_pool *pool;      /* may be NULL */
     struct traffic *traffic;        /* may be NULL */
     struct streams_client *streams; /* NULL without --streams */
     struct exec_replicators *replicators;

@@ -139,7 +139,7 @@ tc_err identity_new(const struct identity_config *config, struct identity **ret_
                                       .account = get_account,
                                       .is_current = is_current,
                                       .user = id};
-    id->caches = tc_calloc(config->loop_count, sizeof *id->caches);
+    id->caches = tc_calloc(config->thread_count, sizeof *id->caches);
     id->confirmed_ms = (int64_t)identity__now_ms();
     fair_queue_init(&id->iam_queue);
     fair_queue_init(&id->web_queue);
@@ -178,7 +178,7 @@ void identity_free(struct identity *id) {
     if (id == NULL)
         return;
     TC_ASSERT(id->stopping);
-    for (unsigned i = 0; i < id->config.loop_count; i++)
+    for (unsigned i = 0; i < id->config.thread_count; i++)
         identity__cache_clear(&id->caches[i]);
     free(id->caches);
     identity_view_unref(id->view);

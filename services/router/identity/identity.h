@@ -34,8 +34,8 @@ struct identity_config {
     struct daemon_log *log;
     const struct router_metrics *metrics;
     const char *region;
-    uint64_t age_ms_max; /* identities that were confirmed longer ago are not used */
-    unsigned loop_count;
+    uint64_t age_ms_max;   /* identities that were confirmed longer ago are not used */
+    unsigned thread_count; /* see api_request.thread_index */
 };
 
 /* Start the threads. The identities are loaded in the background. */

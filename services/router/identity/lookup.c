@@ -1,4 +1,4 @@
-/* Finds the secret and the caller of a request's access key, on the HTTP loop threads.
+/* Finds the secret and the caller of a request's access key, on the thread that decodes it.
  *
  * Each loop caches credentials until the view changes, so a usual request takes no lock, decrypts
  * no token and compiles no policy. Decisions are never cached. */
@@ -71,7 +71,7 @@ struct api_key identity__find_key(void *user, const struct api_request *req,
                                          .now_ms = req->started_s * 1000,
                                          .view_age_ms = age_ms > 0 ? (uint64_t)age_ms : 0};
     const enum identity_verdict verdict =
-        find_credential(id, &id->caches[req->loop_index], &claim, &c);
+        find_credential(id, &id->caches[req->thread_index], &claim, &c);
     tc_arena_deinit(&arena);
     if (verdict == IDENTITY_VALID)
         return (struct api_key){

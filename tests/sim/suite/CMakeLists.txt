@@ -101,7 +101,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
 # For flips/inject.c.
 list(APPEND suite_wraps tc_checksum_list_add tc_checksum_set_reporter proto_checksum_append
     protobuf_c_message_unpack store__decide store__group_propose entry_write_encode stream__batch_add
-    json_add_item exec__checksum_output)
+    json_add_item json_add_untrusted_item exec__checksum_output)
 list(TRANSFORM suite_wraps PREPEND "LINKER:--wrap=")
 
 # Libraries with mutants (base/mutant.h, mutants.txt), for tercet-sim-suite_mutant.
@@ -112,7 +112,7 @@ add_library(suite_router_mutants STATIC ${suite_mutant_sources})
 target_compile_options(suite_router_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(suite_router_mutants PRIVATE _GNU_SOURCE TC_MUTANTS)
 target_link_libraries(suite_router_mutants PUBLIC router_access cluster_admit engine_system core_expr
-    core_key core_item proto base)
+    core_key core_item daemon_compute proto base)
 
 # An object library, so that the linker never prefers a file of the ordinary libraries.
 file(GLOB suite_archive_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/scrub/*/*.c

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/sort.h"
 #include "router/exec/exec_checksum.h"
+#include "router/exec/exec_render.h"
 
 static void free_batch(void *state) {
     struct batch *b = state;
@@ -23,7 +24,8 @@ static void free_batch(void *state) {
 
 /* A part with a retryable error is returned as unprocessed. Any other error fails the whole
  * request. The request also fails if no part was processed. */
-static void finish_batch(struct batch *b) {
+static void finish_batch(void *batch) {
+    struct batch *b = batch;
     struct exec_op *op = b->op;
     tc_err worst = TC_OK;
     const struct part *last = NULL;
@@ -109,7 +111,7 @@ static void record_part_reply(struct part *p, const Tercet__Pb__ItemReply *reply
 
 static void part_finished(struct batch *b) {
     if (__atomic_sub_fetch(&b->pending, 1, __ATOMIC_ACQ_REL) == 0)
-        finish_batch(b);
+        exec__render(b->op, b->tables[0].table->descriptor->table_id, b->read_bytes, finish_batch);
 }
 
 static void throttle_part(struct part *p, struct exec_throttle why) {

@@ -220,7 +220,7 @@ bool exec__transact_is_abandoned(const struct api_request *req) {
     const struct api_statements *partiql = req->input;
     bool has_token = (req->op->op == API_OP_TRANSACT && classic->token.len > 0) ||
                      (req->op->op == API_OP_STATEMENT_TRANSACT && partiql->token.len > 0);
-    return has_token && http_request_hung_up(req->http);
+    return has_token && api_is_abandoned(req);
 }
 
 static struct transact *transact_new(struct exec_op *op, struct transact_action *actions,

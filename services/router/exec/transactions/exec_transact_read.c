@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "daemon/worker.h"
+#include "router/exec/exec_render.h"
 
 enum {
     MOVED_NS = 5000000,
@@ -121,9 +122,20 @@ static bool check_parts(struct transact *t) {
     return !changed && !moved;
 }
 
+static void render_items(void *transact) {
+    exec__transact_respond_read(transact);
+}
+
+static void respond(struct transact *t) {
+    size_t bytes = 0;
+    for (size_t i = 0; i < t->count; i++)
+        bytes += t->actions[i].item.len;
+    exec__render(t->op, t->parts[0].call.table_id, bytes, render_items);
+}
+
 static void on_all_validated(struct transact *t) {
     if (check_parts(t))
-        exec__transact_respond_read(t);
+        respond(t);
 }
 
 static void on_all_read(struct transact *t) {
@@ -132,7 +144,7 @@ static void on_all_read(struct transact *t) {
     if (t->part_count > 1 && !TC_MUTANT("multi-get-skips-validation"))
         call_all_parts(t, TERCET__PB__TXN_STEP__TXN_SAME, on_all_validated);
     else
-        exec__transact_respond_read(t);
+        respond(t);
 }
 
 static void on_retry_delay_over(struct route_call *c, tc_err err, const ProtobufCMessage *reply,

@@ -153,6 +153,11 @@ WRAP(void, json_add_item, struct tc_buf *out, const char *key, struct tc_slice i
     __real_json_add_item(out, key, item);
 }
 
+WRAP(tc_err, json_add_untrusted_item, struct tc_buf *out, const char *key, struct tc_slice item) {
+    pass_bytes("renders", "item", item);
+    return __real_json_add_untrusted_item(out, key, item);
+}
+
 WRAP(void, exec__checksum_output, struct exec_op *op) {
     __real_exec__checksum_output(op);
     pass_bytes("holds", "output", tc_buf_slice(op->req->out));

@@ -128,6 +128,10 @@ bool http_request_hung_up(const struct http_request *r) {
     return v->hung_up && *v->hung_up;
 }
 
+bool http_request_is_abandoned(const struct http_request *r) {
+    return http_request_hung_up(r);
+}
+
 /* Simulated clients read every response, so memory is never short. */
 bool http_request_charge(struct http_request *r, size_t len) {
     (void)r, (void)len;

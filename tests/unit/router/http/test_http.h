@@ -13,7 +13,7 @@ enum {
     HTTP_PARSER_TESTS = 4,
     HTTP_TLS_TESTS = 4,
     HTTP_GZIP_TESTS = 4,
-    HTTP_MEMORY_TESTS = 5,
+    HTTP_MEMORY_TESTS = 6,
 };
 
 extern const struct CMUnitTest http_parser_tests[HTTP_PARSER_TESTS];

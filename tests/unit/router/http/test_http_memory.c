@@ -2,7 +2,7 @@
  * handler keeps a request for /later until the test answers it. */
 #include "test_http.h"
 
-#include "http/server/http_server.h"
+#include "http/server/http_private.h"
 
 #include <arpa/inet.h>
 #include <stdatomic.h>
@@ -13,6 +13,7 @@
 
 enum {
     MIB = 1024 * 1024,
+    STRIPE_BYTES = 10007, /* each stripe of a body is filled with its number */
     POLLS_MAX = 30 * 1000,
 };
 
@@ -32,8 +33,10 @@ static void pause_briefly(void) {
 
 static void respond_with_size(struct http_request *r, size_t len) {
     r->status = http_response_reserve(r, len) ? 200 : 503;
-    if (r->status == 200 && len > 0)
-        memset(tc_buf_extend(&r->answer, len), 'x', len);
+    for (size_t at = 0; r->status == 200 && at < len; at += STRIPE_BYTES) {
+        const size_t n = len - at < STRIPE_BYTES ? len - at : STRIPE_BYTES;
+        memset(tc_buf_extend(&r->answer, n), (uint8_t)(at / STRIPE_BYTES), n);
+    }
     http_respond(r);
 }
 
@@ -68,7 +71,7 @@ static int send_request(struct fixture *f, const char *text) {
 
 /* Read one response completely and return its status. */
 static long receive_status(int fd) {
-    static char body[64 * 1024];
+    static uint8_t body[STRIPE_BYTES];
     char head[512] = {0};
     for (size_t len = 0; strstr(head, "\r\n\r\n") == NULL; len++) {
         assert_true(len + 1 < sizeof head);
@@ -76,9 +79,10 @@ static long receive_status(int fd) {
     }
     const char *length = strstr(head, "Content-Length:");
     size_t left = length ? strtoul(length + strlen("Content-Length:"), NULL, 10) : 0;
-    while (left > 0) {
-        ssize_t got = recv(fd, body, left < sizeof body ? left : sizeof body, 0);
+    for (uint8_t stripe = 0; left > 0; stripe++) {
+        ssize_t got = recv(fd, body, left < sizeof body ? left : sizeof body, MSG_WAITALL);
         assert_true(got > 0);
+        assert_true(body[0] == stripe && memcmp(body, body + 1, (size_t)got - 1) == 0);
         left -= (size_t)got;
     }
     return strtol(head + strlen("HTTP/1.1"), NULL, 10);
@@ -197,10 +201,32 @@ static void an_idle_loop_takes_over_from_the_responding_thread(void **state) {
     http_server_free(f.server);
 }
 
+/* Unless the socket fills up, no event tells the loop to continue. */
+static void responses_continue_across_write_budgets(void **state) {
+    (void)state;
+    struct fixture f = {0};
+    start_server(&f, http_options_default());
+    for (size_t budgets = 1; budgets <= 3; budgets++) {
+        int fd = send_request(&f, GET("later"));
+        respond_later(&f, budgets * HTTP__WRITE_BUDGET_BYTES);
+        assert_int_equal(receive_status(fd), 200);
+        close(fd);
+    }
+    int fd = send_request(&f, GET("1") GET("0") GET("1"));
+    assert_int_equal(shutdown(fd, SHUT_WR), 0);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(receive_status(fd), 200);
+    close(fd);
+    assert_int_equal(exchange_once(&f, "GET /1 HTTP/1.0\r\n\r\n"), 200);
+    WAIT_UNTIL(server_stats(&f).open_count == 0 && server_stats(&f).response_bytes == 0);
+    http_server_free(f.server);
+}
+
 const struct CMUnitTest http_memory_tests[HTTP_MEMORY_TESTS] = {
     cmocka_unit_test(unsent_and_expected_responses_hold_back_the_pipeline),
     cmocka_unit_test(large_responses_leave_room_for_smaller_ones),
     cmocka_unit_test(stalled_clients_are_closed_only_when_memory_is_short),
     cmocka_unit_test(a_client_that_reads_nothing_times_out),
     cmocka_unit_test(an_idle_loop_takes_over_from_the_responding_thread),
+    cmocka_unit_test(responses_continue_across_write_budgets),
 };

@@ -1,0 +1,78 @@
+/* Passes requests that take long to hash, decode or send to the pool. */
+#include "base/assert.h"
+#include "base/hash.h"
+#include "daemon/compute/compute.h"
+#include "env/posix/posix.h"
+#include "router/api/api_private.h"
+
+enum {
+    BATCH_BYTES_MIN = 2048, /* each of a batch's keys becomes a storage request */
+    NAME_SEARCH_BYTES = 64 << 10,
+    WAIT_MS_MAX = 8000, /* a write must not start long after its client has given up */
+};
+
+struct large_request {
+    struct compute_job job;
+    struct api_request *req;
+    void (*serve)(struct api_request *req);
+};
+
+static bool is_batch(const struct api_request *req) {
+    return req->op->op == API_OP_BATCH_GET_ITEM || req->op->op == API_OP_BATCH_WRITE_ITEM;
+}
+
+static bool is_large(const struct api_request *req) {
+    struct tc_slice coding;
+    return req->http->body.len >= (is_batch(req) ? BATCH_BYTES_MIN : COMPUTE_BYTES_MIN) ||
+           http_head_get(req->http->head, TC_SLICE_LIT("content-encoding"), &coding);
+}
+
+/* Return the first string after `member`, or an empty slice. */
+static struct tc_slice string_after(struct tc_slice json, struct tc_slice member) {
+    const uint8_t *at = json.len ? memmem(json.data, json.len, member.data, member.len) : NULL;
+    if (at == NULL)
+        return TC_SLICE_EMPTY;
+    struct tc_slice rest = tc_slice_from(json, (size_t)(at - json.data) + member.len);
+    (void)tc_slice_cut(&rest, '"');
+    return tc_slice_cut(&rest, '"');
+}
+
+/* The body is not decoded yet, so this is a guess. It only decides in which queue the request
+ * waits. SDKs put the name before or after the item. Requests without one share a queue. */
+static struct tc_slice guess_table(const struct api_request *req) {
+    const struct tc_slice body = req->http->body;
+    const struct tc_slice member =
+        is_batch(req) ? TC_SLICE_LIT("\"RequestItems\"") : TC_SLICE_LIT("\"TableName\"");
+    if (body.len <= NAME_SEARCH_BYTES)
+        return string_after(body, member);
+    const struct tc_slice name = string_after(tc_slice(body.data, NAME_SEARCH_BYTES), member);
+    return name.len ? name
+                    : string_after(tc_slice_from(body, body.len - NAME_SEARCH_BYTES), member);
+}
+
+static void serve_in_pool(struct compute_job *job, unsigned thread_index) {
+    const struct large_request *large = TC_CONTAINER(job, struct large_request, job);
+    large->req->thread_index = large->req->api->config.loop_count + thread_index;
+    if (posix_mono_ns() - large->req->started_ns > WAIT_MS_MAX * UINT64_C(1000000))
+        api_fail(large->req, API_SERVICE_UNAVAILABLE, "Too many large requests at once");
+    else
+        large->serve(large->req);
+}
+
+static bool submit_request(struct api_request *req, void (*serve)(struct api_request *req)) {
+    struct large_request *large = tc_arena_calloc(req->arena, 1, sizeof *large);
+    TC_ASSERT(large != NULL); /* nothing has been decoded into the arena yet */
+    *large = (struct large_request){
+        {.run = serve_in_pool, .owner = tc_hash64(guess_table(req), 0)}, req, serve};
+    return compute_pool_submit(req->api->config.pool, &large->job);
+}
+
+void api__schedule(struct api_request *req, void (*serve)(struct api_request *req)) {
+    if (!is_large(req) || !submit_request(req, serve))
+        serve(req);
+}
+
+bool api_is_abandoned(const struct api_request *req) {
+    return req->thread_index < req->api->config.loop_count ? http_request_hung_up(req->http)
+                                                           : http_request_is_abandoned(req->http);
+}
