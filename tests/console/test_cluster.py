@@ -4,7 +4,9 @@ import os
 import pathlib
 import re
 import signal
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
 import pytest
@@ -70,7 +72,7 @@ def test_a_reader_sees_the_daemons_of_tercet_status(reader, cluster):
 
 def test_the_cluster_is_hidden_without_permission(browse, user_key):
     console = browse(key=user_key("dynamodb:*"))
-    for view in ("health", "nodes"):
+    for view in ("health", "nodes", "busiest_tables"):
         assert "AccessDenied" in console.api(f"views/{view}").json()["__type"]
     expect(console.open("/nodes").get_by_text("Access denied")).to_have_count(1)
 
@@ -97,6 +99,37 @@ def test_copies_upgrades_and_awkward_names_are_shown(console):
     console.fail("views/nodes")
     expect(console.open("/nodes").get_by_text("This could not be loaded")).to_be_visible()
     console.check("nodes-failing")
+
+
+def test_the_busiest_tables_are_those_of_tercet_top(browse, spare_nodes):
+    console, db = browse(spare_nodes), spare_nodes.client()
+    done = threading.Event()
+
+    def scan():
+        while not done.wait(0.01):
+            db.scan(TableName="orders")
+
+    with ThreadPoolExecutor() as pool:
+        scans = pool.submit(scan)
+        try:
+            expect(console.open("/nodes").get_by_label("Share of orders")).to_be_visible()
+            top = report(spare_nodes, "top")
+        finally:
+            done.set()
+        scans.result()
+    assert any(table["table"] == "orders" and table["read_units"] > 0 for table in top["tables"])
+    assert all("time_percent" in row for row in top["tables"] + top["nodes"])
+
+
+def test_the_busiest_tables_have_bars(reader):
+    tables = [{"table": name, "threads": 2 * share, "share": share, "readUnits": 900, "writeUnits": 40}
+              for name, share in (("orders", 0.75), ("orders/by-customer", 0.2), (AWKWARD, 0.05))]
+    reader.respond("views/busiest_tables", reader.api("views/busiest_tables").json() | {"periodMs": 2000, "missingStores": 1, "tables": tables})
+    page = reader.open("/nodes")
+    expect(page.get_by_label("Share of orders", exact=True)).to_have_attribute("value", "0.75")
+    for text in ("150%", AWKWARD_SHOWN):
+        expect(page.get_by_role("table", name="Busiest tables")).to_contain_text(text)
+    expect(page.get_by_text("1 store did not report.")).to_be_visible()
 
 
 def test_every_page_that_a_finding_names_is_compiled_in(console):

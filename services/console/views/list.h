@@ -10,7 +10,8 @@ enum view_permission {
     VIEW_TABLE_KEYS, /* the same, and `shows_keys` is determined */
 };
 
-#define VIEWS_OF_CLUSTER(X) X(health, VIEW_CLUSTER, 500) X(nodes, VIEW_CLUSTER, 500)
+#define VIEWS_OF_CLUSTER(X)                                                                        \
+    X(health, VIEW_CLUSTER, 500) X(nodes, VIEW_CLUSTER, 500) X(busiest_tables, VIEW_CLUSTER, 500)
 
 #define VIEWS_OF_TABLES(X)                                                                         \
     X(traffic, VIEW_CLUSTER, 2000)                                                                 \

@@ -21,6 +21,11 @@ enum {
 
 static struct tc_arena arena;
 static uint64_t failing_group;
+static uint64_t now_ms, opened_ms;
+
+uint64_t __wrap_posix_mono_ns(void) {
+    return now_ms * 1000000;
+}
 
 static uint64_t table_of(uint64_t group_id) {
     return group_id <= TABLE_GROUPS ? TABLE_ID : TABLE_ID + 1;
@@ -69,6 +74,7 @@ static void append_group(uint64_t group_id, const Tercet__Pb__NodeInfoRequest *r
     replica.partition = &partition;
     replica.role = TERCET__PB__REPLICA_ROLE__REPLICA_LEADER;
     replica.item_count = 1;
+    replica.time_used_us = (now_ms - opened_ms) * (partition.table_id == TABLE_ID ? 1 : 15);
     if (req->n_keys_of > 0 && req->keys_of[0] == partition.table_id)
         replica.refused_keys = &keys;
     info.replicas = &list;
@@ -140,11 +146,36 @@ static void a_store_is_left_out_if_a_page_fails(void **state) {
     expect_output(view_backfills, "\"leaderless\":500");
 }
 
+static void expect_busiest_after(uint64_t elapsed_ms, const char *part) {
+    now_ms += elapsed_ms;
+    expect_output(view_busiest_tables, part);
+}
+
+static void the_busiest_tables_are_ranked_by_recent_time(void **state) {
+    const char *ranked = "[\n {\"table\":\"8\",\"threads\":1.5,\"share\":0.75,",
+               *none = "\"tables\":[]";
+    (void)state;
+    failing_group = 0;
+    expect_busiest_after(5000, none);
+    expect_busiest_after(2000, ranked);
+    opened_ms = now_ms; /* the counters restart */
+    expect_busiest_after(2000, ranked);
+
+    failing_group = TABLE_GROUPS;
+    expect_busiest_after(1000, ranked); /* the store is not asked yet */
+    expect_busiest_after(1000, "\"missingStores\":1");
+    failing_group = 0;
+    expect_busiest_after(2000, none); /* two periods of work are not counted as one */
+    expect_busiest_after(2000, ranked);
+    expect_busiest_after(3600000, "\"periodMs\":0");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hot_keys_count_every_group),
         cmocka_unit_test(a_backfill_counts_every_group_of_its_table),
         cmocka_unit_test(a_store_is_left_out_if_a_page_fails),
+        cmocka_unit_test(the_busiest_tables_are_ranked_by_recent_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

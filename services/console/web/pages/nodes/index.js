@@ -5,6 +5,7 @@ import { errorNotice, loaded } from "../../components/status.js";
 import { count } from "../../lib/format.js";
 import { findingsCard } from "../overview/findings.js";
 import { watchHealth } from "../overview/health.js";
+import { BusiestTables } from "./busiest.js";
 import { drainsCard, healingCard, upgradeCard } from "./changes.js";
 import { watchInventory } from "./inventory.js";
 import { daemonsCard, storesCard } from "./stores.js";
@@ -60,6 +61,7 @@ const Nodes = () => {
         loaded(inventory, (data) => [
           headline(data),
           storesCard(data.stores, daemons, filter),
+          m(BusiestTables),
           healingCard(data),
           m(".grid", drainsCard(data), health.data && upgradeCard(data, daemons)),
         ]),

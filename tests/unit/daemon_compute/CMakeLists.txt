@@ -1,0 +1,1 @@
+tc_test(daemon_compute LINK daemon_compute LABELS unit daemon)
