@@ -6,6 +6,8 @@ set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+# Without this, position-independent code cannot inline an exported function even within its file.
+add_compile_options($<$<CONFIG:Release>:-fno-semantic-interposition>)
 
 include(cmake/tercet.cmake)
 enable_testing()
