@@ -159,7 +159,7 @@ static struct comparison begin_comparison(struct match *m, bool live) {
         return (struct comparison){.slices = s, .live = live};
     if (m->compared < s->results->len)
         return (struct comparison){.slices = s, .counts = true};
-    m->paused = m->paused || (m->has_progress && s->must_pause(s->user));
+    m->paused = m->has_progress && s->must_pause(s->user);
     return (struct comparison){.slices = s, .counts = !m->paused, .live = !m->paused};
 }
 
@@ -176,7 +176,7 @@ static bool end_comparison(struct match *m, struct comparison c, bool result) {
 static bool match_chain(struct match *m, bool live, bool all) {
     uint64_t count = tc_reader_varint(&m->r);
     bool result = all;
-    for (uint64_t i = 0; i < count && tc_reader_ok(&m->r); i++) {
+    for (uint64_t i = 0; i < count && tc_reader_ok(&m->r) && !m->paused; i++) {
         bool one = match_node(m, live && result == all);
         if (result == all)
             result = one;
@@ -214,7 +214,7 @@ static bool match_in(struct match *m, bool live) {
     read_operand(m, /* live= */ false, &v);
     uint64_t count = tc_reader_varint(&m->r);
     bool found = false, has_left = false;
-    for (uint64_t i = 0; i < count && tc_reader_ok(&m->r); i++) {
+    for (uint64_t i = 0; i < count && tc_reader_ok(&m->r) && !m->paused; i++) {
         const struct comparison c = begin_comparison(m, live && !found);
         if (c.live && !has_left)
             read_operand(&left, /* live= */ true, &v);
@@ -269,7 +269,7 @@ tc_err expr_match_slice(struct tc_slice program, struct tc_slice item,
         return TC_OK;
     struct match m = {.r = tc_reader(expr__body(program)), .item = item, .slices = slices};
     const bool holds = match_node(&m, /* live= */ true);
-    TC_DASSERT(tc_reader_at_end(&m.r));
+    TC_DASSERT(m.paused || tc_reader_at_end(&m.r));
     if (m.paused)
         return TC_EPENDING;
     return holds ? TC_OK : TC_ECONDITION;

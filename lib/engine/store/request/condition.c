@@ -16,10 +16,7 @@ static uint64_t work_bytes(struct tc_slice program, struct tc_slice item) {
     return program.len / PROGRAM_BYTES_PER_PASS * item.len;
 }
 
-static bool must_pause(void *store) {
-    return store__slice_is_over(store, 0);
-}
-
+/* A call first replays the comparisons so far, which for a legacy filter can take many slices. */
 static bool must_yield(void *store) {
     return store__request_should_yield(store);
 }
@@ -31,7 +28,7 @@ static bool never(void *store) {
 
 tc_err store__condition_continue(struct store *s, struct tc_slice program, struct tc_slice item,
                                  struct tc_buf *progress) {
-    const struct expr_slices slices = {progress, must_pause, s};
+    const struct expr_slices slices = {progress, must_yield, s};
     const bool is_quick = work_bytes(program, item) <= s->options.slice_bytes;
     return expr_match_slice(program, item, is_quick ? NULL : &slices);
 }

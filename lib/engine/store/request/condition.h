@@ -1,5 +1,5 @@
-/* Evaluates the conditions and filters of the running request in slices (schedule/turns.h). The
- * longest expression takes a tenth of a second on the largest item. */
+/* Evaluates the conditions and filters of the running request in slices (schedule/turns.h). One
+ * expression can pass over an item hundreds of times. */
 #ifndef TC_ENGINE_STORE_REQUEST_CONDITION_H
 #define TC_ENGINE_STORE_REQUEST_CONDITION_H
 

@@ -61,8 +61,8 @@ static inline bool store__request_is_resumed(const struct store *s) {
 /* Return true if the request cannot be parked, or has been for STORE_OVERDUE_MS. A handler that
  * may return a partial result should then do so. */
 bool store__request_is_overdue(const struct store *s);
-/* Return true if a handler that starts again from the top has used its slice. The slice grows with
- * the work before the first call, so that repeating that work at most doubles the cost. */
+/* Return true if a handler whose next run repeats some work has used its slice. The slice grows
+ * with the work before the first call, so that repeating that work at most doubles the cost. */
 bool store__request_should_yield(struct store *s);
 /* Run the handler again in a later turn. Requires store__request_may_park. */
 void store__request_yield(struct store *s);
