@@ -14,6 +14,10 @@
 enum {
     INTERLEAVED_MAX = 32, /* with more parked requests, a group finishes one after the other */
     QUEUED_OVERHEAD_BYTES = 1024,
+    /* A request that has worked and waited this long stops yielding, or every retry would expire.
+     */
+    LONG_WORK_MS = 200,
+    LONG_WAIT_MS = 1000,
 };
 
 enum parked_phase {
@@ -36,6 +40,7 @@ struct store_parked {
     bool parks;
     bool yields;
     bool is_extended;
+    uint64_t used_ns;     /* by its earlier runs */
     uint64_t repeated_ns; /* the part of this run that the next one would repeat; 0: unknown */
 };
 
@@ -117,6 +122,7 @@ static void queue_next_turn(struct store *s, struct store_parked *p) {
 }
 
 static void park(struct store *s, struct store_parked *p) {
+    p->used_ns += store__work_ns(s);
     if (p->waiter.base.missed)
         p->turn.entry.queued_ns = 0;
     else
@@ -184,8 +190,8 @@ static void on_ready(struct store *s, struct store_waiter *w) {
         return;
     if (store__turn_is_now(p->turn.r))
         run_timed(s, p);
-    else
-        store__turn_queue(&p->turn, TURNS_CONTINUED);
+    else /* one that starts from the top is short, and must not wait behind the scans */
+        store__turn_queue(&p->turn, p->now.drop == drop_message ? TURNS_NEW : TURNS_CONTINUED);
 }
 
 static bool has_room(const struct replica *r) {
@@ -284,6 +290,8 @@ bool store__request_is_overdue(const struct store *s) {
 
 bool store__request_should_yield(struct store *s) {
     struct store_parked *p = s->request.running;
+    if (p->used_ns >= (uint64_t)LONG_WORK_MS * STORE_MS_NS && has_waited(s, p, LONG_WAIT_MS))
+        return false;
     if (p->repeated_ns == 0)
         p->repeated_ns = store__work_ns(s);
     return store__slice_is_over(s, 2 * p->repeated_ns);

@@ -122,6 +122,8 @@ static void expire_scan(struct store *s, uint64_t token, void *state) {
     struct paused_scan *p = state;
     if (!proto_checksum_verify(p->req))
         store__reply(s, token, TC_ECORRUPT, NULL);
+    else if (p->scan.page.scanned > 0 && p->scan.compared.len > 0)
+        cut_short(s, token, &p->scan, 0); /* a retry would evaluate the filter no faster */
     else
         cut_short(s, token, &p->scan, SPARSE_ROWS_EXPIRED_MIN);
 }
