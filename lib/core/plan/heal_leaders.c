@@ -273,7 +273,7 @@ static void follow_leader_zone(struct plan_round *h, uint32_t limit) {
     }
 }
 
-/* Copies can go on for hours, so leaders are balanced beside them. In a large cluster, a few
+/* Copies can take hours, so leaders are balanced while they run. In a large cluster, a few
  * changes may also start in the same round. */
 static void balance(struct plan_round *h, uint32_t share) {
     if (!nodes_allow_balancing(h->s) || h->out->waiting_count > 0)

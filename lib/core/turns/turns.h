@@ -45,7 +45,7 @@ struct turns_account {
     struct tc_list queues[TURNS_KIND_COUNT];
     enum turns_kind last_kind;
     struct turns_use use;
-    bool is_held; /* set by the caller: the account gets no turn for now */
+    bool is_held; /* while the caller sets this, the account gets no turn */
 };
 
 /* One piece of work, embedded in the caller's struct. Zero it before its first use. */

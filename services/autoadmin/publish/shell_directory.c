@@ -251,7 +251,7 @@ static tc_err first_level(struct catalog *c, const struct shell_view *v, uint32_
     return TC_OK;
 }
 
-/* A node that does not respond may run any release that reads the level in force. */
+/* An unreachable node may run any release that supports the current format level. */
 static bool all_can_present_id(const struct catalog *c, const struct shell_view *v,
                                const Tercet__Pb__Directory *next) {
     size_t responding = 0;

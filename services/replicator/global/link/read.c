@@ -90,7 +90,7 @@ static void approach_goal(struct link_cursor *c, bool lags) {
 }
 
 /* However few rows a batch has, it costs three calls and a log entry in the peer. Cursors that have
- * sent all their rows therefore pause, and the more of them there were last time, the longer. They
+ * sent all their rows therefore pause, for a time that grows with their previous number. They
  * resume together, so that their batches share wakeups, packets and the peer's log syncs. Return
  * the time that remains. */
 static uint64_t join_pause(struct global_link *link) {
