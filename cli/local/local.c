@@ -141,16 +141,16 @@ static int run_local(const struct command_call *call) {
          is_relay = strcmp(verb, "relay") == 0, locks = !is_ps && !is_link && !is_relay;
     struct local_clusters all = {.count = 1};
     struct layout *l = &all.at[0];
-    int code = 0;
     if (!check_usage(call))
         return COMMAND_EXIT_USAGE;
     if (!connect_select_region(options.region, &data) || !local_set_paths(l, data))
         return 1;
-    if (locks && local_defer_to_foreground(l, options.region ? "change" : verb, &code))
-        return code;
+    const bool stops_all = strcmp(verb, "down") == 0 && options.region == NULL;
+    if (locks && !(stops_all ? local_lock_to_stop(l) : local_lock_cluster(l)))
+        return 1;
     if (options.foreground)
         local_foreground_begin();
-    if ((locks && !local_lock_cluster(l)) || !local_load_layout(l, &options))
+    if (!local_load_layout(l, &options))
         return 1;
     if (is_relay)
         return relay_run(l, call->args[1]);

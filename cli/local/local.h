@@ -38,10 +38,6 @@ bool local_set_paths(struct layout *l, const char *wanted);
 /* Load the stored layout or create a new one. Options override it, unless the cluster is
  * running. */
 bool local_load_layout(struct layout *l, const struct local_options *o);
-/* A foreground process holds the directory's lock, and would restart any daemon that is stopped.
- * If there is one, stop it for "down" and reject other verbs. Returns true if the command is
- * finished. */
-bool local_defer_to_foreground(const struct layout *l, const char *verb, int *ret_code);
 /* Resolve a path like realpath. Returns false if it does not exist or is too long. */
 bool local_resolve(const char *path, char ret[LAYOUT_PATH_BYTES_MAX]);
 /* Load the existing cluster in `data` (NULL: the default directory), and lock it until this process
@@ -76,7 +72,5 @@ bool local_foreground_is_stopping(void);
 /* Supervise the daemons, restarting any that exit. When SIGTERM or SIGINT arrives, stop them all.
  * Returns the exit status. */
 int local_foreground_run(const struct local_clusters *all);
-/* Return the id of the process that runs this cluster in the foreground, or 0. */
-long local_foreground_pid(const struct layout *l);
 
 #endif

@@ -7,10 +7,8 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 enum {
     POLL_S = 10,        /* polling interval; SIGCHLD wakes the process sooner */
@@ -35,33 +33,6 @@ bool local_foreground_is_stopping(void) {
     sigset_t set;
     return sigpending(&set) == 0 &&
            (sigismember(&set, SIGTERM) == 1 || sigismember(&set, SIGINT) == 1);
-}
-
-static void pid_path(const struct layout *l, char path[LAYOUT_PATH_BYTES_MAX + 32]) {
-    snprintf(path, LAYOUT_PATH_BYTES_MAX + 32, "%s/run/foreground.pid", l->data);
-}
-
-/* A pid left over from a container may belong to any process, so callers also check that it
- * holds the lock. */
-long local_foreground_pid(const struct layout *l) {
-    char path[LAYOUT_PATH_BYTES_MAX + 32], text[32] = "";
-    pid_path(l, path);
-    FILE *f = fopen(path, "r");
-    if (f == NULL)
-        return 0;
-    char *line = fgets(text, sizeof text, f);
-    fclose(f);
-    return line ? strtol(text, NULL, 10) : 0;
-}
-
-static void write_pid_file(const struct layout *l) {
-    char path[LAYOUT_PATH_BYTES_MAX + 32];
-    pid_path(l, path);
-    FILE *f = fopen(path, "w");
-    if (f) {
-        fprintf(f, "%ld\n", (long)getpid());
-        fclose(f);
-    }
 }
 
 /* Reap all exited children, because a container has no init process to do so. */
@@ -94,8 +65,6 @@ int local_foreground_run(const struct local_clusters *all) {
     uint64_t started_ms[LAYOUT_REGIONS_MAX][LAYOUT_DAEMONS_MAX + 1] = {{0}};
     sigset_t set;
     fill_signal_set(&set);
-    for (size_t i = 0; i < all->count; i++)
-        write_pid_file(&all->at[i]);
     (void)fflush(stdout); /* make the greeting appear in a container's log */
     for (int sig = 0; sig != SIGTERM && sig != SIGINT;) {
         reap_children();
@@ -109,10 +78,5 @@ int local_foreground_run(const struct local_clusters *all) {
     (void)fflush(stdout);
     int code = local_stop_clusters(all);
     reap_children();
-    char path[LAYOUT_PATH_BYTES_MAX + 32];
-    for (size_t i = 0; i < all->count; i++) {
-        pid_path(&all->at[i], path);
-        (void)unlink(path);
-    }
     return code;
 }

@@ -8,8 +8,12 @@
 #include <stdbool.h>
 
 /* Lock the cluster's directory until this process exits. If another process holds the lock,
- * print a message and wait. */
+ * print a message and wait. Fail at once if that process runs the cluster in the foreground. */
 bool local_lock_cluster(const struct layout *l);
+/* Like local_lock_cluster, but stop a foreground process instead of failing. */
+bool local_lock_to_stop(const struct layout *l);
+/* Record that this process, which holds the lock, runs the cluster in the foreground. */
+bool local_mark_foreground(const struct layout *l);
 /* Return the number of the cluster's daemons that are running. */
 size_t local_count_running(const struct layout *l);
 /* `now` is the layout of the running cluster. If `wanted` differs from it, print an error and

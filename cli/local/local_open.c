@@ -1,11 +1,9 @@
 /* Finding and locking a local cluster, and applying the options to its layout. */
-#include "env/posix/millis.h"
 #include "local.h"
 #include "local_lock.h"
 #include "local_root_key.h"
 
 #include <arpa/inet.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -140,29 +138,8 @@ bool local_load_layout(struct layout *l, const struct local_options *o) {
     return err == TC_OK;
 }
 
-bool local_defer_to_foreground(const struct layout *l, const char *verb, int *ret_code) {
-    long pid = local_foreground_pid(l), holder = 0;
-    if (pid < 1 || posix_lock_holder(l->data, &holder) != TC_EBUSY || holder != pid)
-        return false;
-    if (strcmp(verb, "down") != 0) {
-        fprintf(stderr,
-                "tercet local: process %ld runs this cluster in the foreground; stop it first, in "
-                "its terminal or with `tercet local down%s`\n",
-                pid, local_data_option(l));
-        *ret_code = 1;
-        return true;
-    }
-    (void)kill((pid_t)pid, SIGTERM);
-    while (posix_lock_holder(l->data, &holder) == TC_EBUSY && holder == pid)
-        posix_sleep_ms(50);
-    *ret_code = 0;
-    return true;
-}
-
 bool local_open_locked(struct layout *l, const char *data) {
-    int code;
-    if (!local_set_paths(l, data) || local_defer_to_foreground(l, "change", &code) ||
-        !local_lock_cluster(l))
+    if (!local_set_paths(l, data) || !local_lock_cluster(l))
         return false;
     if (layout_load(l) == TC_OK && layout_init(l) == TC_OK)
         return true;
@@ -171,7 +148,5 @@ bool local_open_locked(struct layout *l, const char *data) {
 }
 
 bool local_open_or_create(struct layout *l, const struct local_options *o) {
-    int code;
-    return local_set_paths(l, o->data) && !local_defer_to_foreground(l, "change", &code) &&
-           local_lock_cluster(l) && local_load_layout(l, o);
+    return local_set_paths(l, o->data) && local_lock_cluster(l) && local_load_layout(l, o);
 }

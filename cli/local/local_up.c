@@ -287,12 +287,14 @@ static bool for_each(const struct local_clusters *all, bool (*step)(const struct
 int local_up(const struct local_clusters *all, const struct local_options *o) {
     uint64_t started_ms = posix_mono_ms();
     if ((o->fresh && !for_each(all, local_delete_cluster)) || !for_each(all, prepare_start) ||
-        !for_each(all, start_daemons) || !for_each(all, wait_ready))
+        (o->foreground && !for_each(all, local_mark_foreground)) || !for_each(all, start_daemons) ||
+        !for_each(all, wait_ready))
         return 1;
     /* A plain restart must not undo `tercet region remove`. */
     if (all->count > 1 && (o->regions || o->fresh) && !local_foreground_is_stopping() &&
         !local_regions_introduce(all))
         return 1;
-    print_greeting(all, posix_mono_ms() - started_ms);
+    if (!local_foreground_is_stopping())
+        print_greeting(all, posix_mono_ms() - started_ms);
     return 0;
 }

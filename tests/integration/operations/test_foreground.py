@@ -3,6 +3,7 @@ import os
 import signal
 import subprocess
 import tempfile
+import time
 
 import pytest
 
@@ -15,10 +16,11 @@ def foreground():
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as data:
         cluster, processes = Cluster(data, free_base()), []
 
-        def start():
+        def start(wait=True):
             command = [BIN / "tercet", "local", "up", "--foreground", "--listen", "127.0.0.1", "--port", str(cluster.port), "--data", data]
             processes.append(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
-            assert processes[-1].stdout.readline().startswith("Tercet is up")
+            if wait:  # a slow start reports its progress first
+                assert next(line for line in processes[-1].stdout if not line.endswith(" s so far)\n")).startswith("Tercet is up")
             return processes[-1]
         try:
             yield cluster, start
@@ -48,3 +50,13 @@ def test_daemons_are_restarted_and_stop_with_the_command(foreground):
     assert cluster.client().get_item(TableName="kept", Key={"pk": {"S": "a"}}, ConsistentRead=True)["Item"] == {"pk": {"S": "a"}}
     second.send_signal(signal.SIGTERM)
     assert second.wait(30) == 0 and not any(d["running"] for d in cluster.ps())
+
+
+def test_down_stops_a_command_that_is_still_starting(foreground):
+    cluster, start = foreground
+    starting = start(wait=False)
+    while not os.path.exists(f"{cluster.data}/run"):
+        assert starting.poll() is None
+        time.sleep(0.001)
+    cluster.tercet("local", "down", "--data", cluster.data)
+    assert starting.wait(30) == 0 and not any(d["running"] for d in cluster.ps())
