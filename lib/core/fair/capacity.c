@@ -5,13 +5,16 @@
 
 enum {
     GROUP_ZONES = 3, /* zones in which a group has replicas */
+    /* The utilization that one window must reach, in permille. A store shares its cores with RPC
+     * and log threads, so it can be less than half busy on a saturated machine. */
+    BUSY_MIN = 250,
 };
 
 static void end_window(struct fair_capacity *c) {
     const uint64_t busy_ms = min_u64(c->busy_ns / 1000000, c->window_ms);
     if (busy_ms > 0 && c->served_mu / c->window_ms >= FAIR_CAPACITY_UNITS_MIN) {
         c->current.best_units = max_u64(c->current.best_units, c->served_mu / busy_ms);
-        c->current.was_busy |= busy_ms * 1000 >= c->window_ms * FAIR_CAPACITY_BUSY_MIN;
+        c->current.was_busy |= busy_ms * 1000 >= c->window_ms * BUSY_MIN;
     }
     c->served_mu = c->busy_ns = c->window_ms = 0;
 }

@@ -18,7 +18,6 @@ enum {
     FAIR_CAPACITY_WINDOW_MS = 10000,
     FAIR_CAPACITY_PERIOD_MS = 7 * 86400 * 1000,
     FAIR_CAPACITY_UNITS_MIN = 3000, /* per second; a window with fewer is ignored */
-    FAIR_CAPACITY_BUSY_MIN = 500,   /* the utilization that one window must reach, in permille */
 };
 
 /* A zeroed struct is ready for use. */

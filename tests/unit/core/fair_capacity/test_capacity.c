@@ -27,6 +27,12 @@ static void a_store_that_requests_never_kept_busy_has_no_estimate(void **state) 
     assert_int_equal(serve(&c, 5000, 0, 0), 0);
 }
 
+static void a_store_on_a_saturated_machine_has_an_estimate(void **state) {
+    (void)state;
+    struct fair_capacity c = {0};
+    assert_int_equal(serve(&c, 0, 12000, 30), 120000);
+}
+
 static void the_best_window_counts_until_it_expires(void **state) {
     (void)state;
     struct fair_capacity c = {0};
@@ -59,6 +65,7 @@ static void the_largest_zone_is_left_out(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_store_that_requests_never_kept_busy_has_no_estimate),
+        cmocka_unit_test(a_store_on_a_saturated_machine_has_an_estimate),
         cmocka_unit_test(the_best_window_counts_until_it_expires),
         cmocka_unit_test(the_largest_zone_is_left_out),
     };
