@@ -108,8 +108,11 @@ static tc_err disk_space(struct tc_fs *fs, const char *dir, struct tc_fs_space *
     struct statvfs st;
     if (statvfs(dir, &st) != 0)
         return posix__err(errno);
+    /* As in df, reserved blocks count as neither used nor free. */
+    const uint64_t reserved =
+        st.f_bfree > st.f_bavail && st.f_bfree <= st.f_blocks ? st.f_bfree - st.f_bavail : 0;
     *ret_space = (struct tc_fs_space){
-        .total_bytes = (uint64_t)st.f_blocks * st.f_frsize,
+        .total_bytes = (st.f_blocks - reserved) * st.f_frsize,
         .free_bytes = (uint64_t)st.f_bavail * st.f_frsize,
     };
     return TC_OK;
