@@ -10,7 +10,9 @@ enum {
     EVENTS_PER_POLL = 1024, /* limits how long the caller's own work waits */
     BUSY_NS = 3000,         /* an event that arrives faster was already queued, so more may be */
     LOAD_MAX = 8,
-    CHECK_INTERVAL = 64, /* polls between two checks for more messages under light load */
+    CHECK_INTERVAL = 64,      /* polls between two checks for more messages under light load */
+    LONG_ABSENCE_NS = 400000, /* after this much work by the caller, several sockets may be ready */
+    DRAIN_MISSES = 8,
 };
 
 static void handle_event(grpc_event e) {
@@ -185,18 +187,23 @@ static bool wait_until_woken(struct rpc *rpc, uint64_t until_ns) {
     return false;
 }
 
-static void handle_ready_events(struct rpc *rpc, uint32_t count_max) {
-    for (uint32_t events = 0; events < count_max; events++) {
+/* A call that does not block lets gRPC serve only one ready socket, which may hold no more than a
+ * window update or part of a message. A call without an event (a miss) therefore does not mean that
+ * the other sockets are empty. */
+static void handle_ready_events(struct rpc *rpc, uint32_t count_max, uint32_t misses_max) {
+    for (uint32_t events = 0, misses = 0; events < count_max && misses < misses_max;) {
         rpc__stream_resume_postponed(rpc);
-        if (!handle_next_event(rpc, gpr_inf_past(GPR_CLOCK_MONOTONIC)))
-            return;
+        if (handle_next_event(rpc, gpr_inf_past(GPR_CLOCK_MONOTONIC)))
+            events++;
+        else
+            misses++;
     }
 }
 
-static void check_for_more(struct rpc *rpc) {
+static void check_for_more(struct rpc *rpc, uint32_t misses_max) {
     struct rpc__polling *p = &rpc->polling;
     uint64_t before = p->message_count;
-    handle_ready_events(rpc, EVENTS_PER_POLL);
+    handle_ready_events(rpc, EVENTS_PER_POLL, misses_max);
     if (p->message_count > before)
         p->load += p->load < LOAD_MAX;
     else
@@ -208,24 +215,37 @@ static void check_for_more(struct rpc *rpc) {
  * load the check finds nothing and only costs system calls, so it is made just often enough to
  * notice that the load has risen. A caller that keeps waking itself still receives its messages,
  * because at most every other poll skips gRPC. */
+static void wait_for_work(struct rpc *rpc, uint64_t until_ns) {
+    struct rpc__polling *p = &rpc->polling;
+    bool skips = is_woken(p);
+    if (wait_until_woken(rpc, until_ns) &&
+        (p->load > 0 || (skips && p->skipped) || ++p->unchecked_count >= CHECK_INTERVAL)) {
+        check_for_more(rpc, 1);
+        skips = false;
+    }
+    p->skipped = skips;
+}
+
+/* A caller with long rounds of work gets the messages of all sockets after each round. Otherwise a
+ * message would wait one round for each socket that became ready before its own. */
 void rpc_poll(struct rpc *rpc, uint64_t until_ns) {
     struct rpc__polling *p = &rpc->polling;
     TC_ASSERT(is_self(p));
     rpc__deferred_begin(rpc);
-    bool skips = is_woken(p);
-    if (wait_until_woken(rpc, until_ns) &&
-        (p->load > 0 || (skips && p->skipped) || ++p->unchecked_count >= CHECK_INTERVAL)) {
-        check_for_more(rpc);
-        skips = false;
-    }
-    p->skipped = skips;
+    const uint64_t now_ns = rpc__now_ns();
+    const bool drains = until_ns <= now_ns || now_ns >= p->returned_ns + LONG_ABSENCE_NS;
+    if (drains)
+        check_for_more(rpc, DRAIN_MISSES);
+    if (!drains || (until_ns > now_ns && !is_woken(p)))
+        wait_for_work(rpc, until_ns);
+    p->returned_ns = rpc__now_ns();
     __atomic_store_n(&p->woken, false, __ATOMIC_RELAXED);
 }
 
 void rpc_poll_ready(struct rpc *rpc) {
     TC_ASSERT(is_self(&rpc->polling));
     rpc__deferred_begin(rpc);
-    handle_ready_events(rpc, EVENTS_PER_FLUSH);
+    handle_ready_events(rpc, EVENTS_PER_FLUSH, DRAIN_MISSES);
 }
 
 bool rpc_poll_is_busy(const struct rpc *rpc) {

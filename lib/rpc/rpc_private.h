@@ -102,6 +102,7 @@ struct rpc__polling {
     /* The remaining fields belong to the polling thread. */
     struct rpc__stream *postponed; /* streams whose next receive waits for a send */
     uint64_t message_count;        /* messages received */
+    uint64_t returned_ns;          /* when rpc_poll last returned */
     uint32_t load;                 /* rises when a check finds another message, and falls if not */
     uint32_t unchecked_count;      /* consecutive polls that did not check for more messages */
     bool skipped;                  /* the last poll did not call gRPC at all */

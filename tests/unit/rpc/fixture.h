@@ -107,6 +107,7 @@ void test_background_stream(void **state);
 void test_an_exchange_takes_two_writes(void **state);
 void test_one_way_frames_pass_a_pause(void **state);
 void test_a_poller_that_wakes_itself_receives(void **state);
+void test_a_busy_poller_looks_at_several_sockets(void **state);
 void test_a_paused_peer_notices_the_end(void **state);
 void test_unanswered_traffic_keeps_the_heartbeats(void **state);
 

@@ -3,6 +3,7 @@
 #include "rpc/poll.h"
 
 #include <dlfcn.h>
+#include <grpc/grpc.h>
 #include <stdatomic.h>
 #include <sys/socket.h>
 
@@ -20,12 +21,27 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
     return next(fd, message, flags);
 }
 
+static _Thread_local int sockets_without_event;
+
+/* Imitates ready sockets that hold no whole message. Each uses up one call that does not block. */
+grpc_event grpc_completion_queue_next(grpc_completion_queue *cq, gpr_timespec deadline,
+                                      void *reserved) {
+    if (sockets_without_event > 0) {
+        sockets_without_event--;
+        return (grpc_event){.type = GRPC_QUEUE_TIMEOUT};
+    }
+    grpc_event (*next)(grpc_completion_queue *, gpr_timespec, void *) = NULL;
+    *(void **)&next = dlsym(RTLD_NEXT, "grpc_completion_queue_next");
+    return next(cq, deadline, reserved);
+}
+
 struct pair {
     struct node *server, *client;
     struct rpc_peer *peer;
     struct tally tally;
     pthread_t poller;
     atomic_bool wakes_itself, stops;
+    bool is_busy;
 };
 
 static void *poll_server(void *arg) {
@@ -34,7 +50,8 @@ static void *poll_server(void *arg) {
     while (!p->stops) {
         if (p->wakes_itself)
             rpc_poll_wake(p->server->rpc);
-        rpc_poll(p->server->rpc, UINT64_MAX);
+        sockets_without_event = p->is_busy ? 4 : 0;
+        rpc_poll(p->server->rpc, p->is_busy ? 0 : UINT64_MAX);
         rpc_release(p->server->rpc);
     }
     rpc_poll_end(p->server->rpc);
@@ -113,6 +130,14 @@ void test_one_way_frames_pass_a_pause(void **state) {
 void test_a_poller_that_wakes_itself_receives(void **state) {
     (void)state;
     struct pair p = {.wakes_itself = true};
+    start_pair(&p);
+    exchange(&p, 10);
+    stop_pair(&p);
+}
+
+void test_a_busy_poller_looks_at_several_sockets(void **state) {
+    (void)state;
+    struct pair p = {.is_busy = true};
     start_pair(&p);
     exchange(&p, 10);
     stop_pair(&p);

@@ -483,6 +483,7 @@ int main(void) {
         cmocka_unit_test(test_an_exchange_takes_two_writes),
         cmocka_unit_test(test_one_way_frames_pass_a_pause),
         cmocka_unit_test(test_a_poller_that_wakes_itself_receives),
+        cmocka_unit_test(test_a_busy_poller_looks_at_several_sockets),
         cmocka_unit_test(test_a_paused_peer_notices_the_end),
     };
     const int failures = run_region_tests();
