@@ -6,7 +6,8 @@ The busy table takes turns alone and beside the reader. Its throughput is in suc
 A job is timed until its table is ACTIVE, which for a backfill includes a fixed wait of 1.5 s.
 
 The exit status is 1 if a read fails, if the reader's p99 exceeds four times its p99 alone plus 5 ms, or if the busy table keeps less than 80 % of
-the throughput that it has alone.
+the throughput that it has alone. "CPU steal" is the share of the reader's time during which the host did not run this virtual machine. From about 1 %,
+those pauses set the p99. A host may count disk writes against the machine's CPU quota, which a data directory in /dev/shm avoids.
 
 TERCET_BENCH_PORT: first port of the cluster; TERCET_BENCH_DIR: its data directory.
 """
@@ -22,13 +23,14 @@ from functools import partial
 
 import orders
 from orders import Json, key, number, percentile
+from saturation import processors
 from streams import PORT
 from streams_cluster import Client, Signed, running_cluster
 
 CONNECTIONS, ITEMS, SAMPLES, TERMS = 16, 120, 2500, 20
 READ_PAUSE_S, REJECTED_PAUSE_S = 0.01, 0.1
 P99_FACTOR, P99_ALLOWANCE_MS, THROUGHPUT_RATIO_MIN = 4, 5, 0.8
-ROW = "{:<15} {:>7} {:>8} {:>8} {:>7} {:>13} {:>9} {:>6} {:>9}  {}"
+ROW = "{:<15} {:>7} {:>8} {:>8} {:>7} {:>13} {:>9} {:>6} {:>9} {:>10}  {}"
 
 
 def own_partition(i: int) -> int:
@@ -73,17 +75,24 @@ class Reads:
 
     def __init__(self) -> None:
         self.ms: list[float] = []
-        self.failed = 0
+        self.failed = self.ticks = self.stolen_ticks = 0
 
     def run_until(self, is_done: Callable[[], bool]) -> None:
         client = Client(PORT)
         request = client.sign("GetItem", **orders.get(0, "quiet"))
         client.connection.connect()
+        before = processors()
         while not is_done():
             began = time.monotonic()
             self.failed += not succeeds(client, request)
             self.ms.append(1000 * (time.monotonic() - began))
             time.sleep(READ_PAUSE_S)
+        after = processors()
+        self.ticks += after[0] - before[0]
+        self.stolen_ticks += after[1] - before[1]
+
+    def steal(self) -> str:
+        return f"{self.stolen_ticks / self.ticks:.1%}"
 
     def cells(self) -> list[object]:
         return [len(self.ms), f"{percentile(self.ms, 50):.1f}", f"{percentile(self.ms, 99):.1f}", self.failed]
@@ -167,7 +176,7 @@ def measure(name: str, args: argparse.Namespace, worker: Executor, bound_ms: flo
     checks = {"reads": reads.failed == 0, "p99": percentile(reads.ms, 99) <= bound_ms, "throughput": ratio >= THROUGHPUT_RATIO_MIN}
     missed = ", ".join(check for check, holds in checks.items() if not holds)
     print(ROW.format(name, *reads.cells(), f"{alone:,.1f}", f"{beside:,.1f}", f"{ratio:.2f}", sum(each.rejected for side in work for each in side),
-                     f"MISSED: {missed}" if missed else "ok"), flush=True)
+                     reads.steal(), f"MISSED: {missed}" if missed else "ok"), flush=True)
     return not missed
 
 
@@ -186,8 +195,8 @@ def main() -> int:
         alone = Reads()
         alone.run_until(worker.submit(time.sleep, args.rounds * args.seconds).done)
         bound_ms = P99_FACTOR * percentile(alone.ms, 99) + P99_ALLOWANCE_MS
-        print(ROW.format("beside", "reads", "p50 ms", "p99 ms", "failed", "busy alone/s", "beside/s", "ratio", "rejected", ""))
-        print(ROW.format("nothing", *alone.cells(), "", "", "", "", f"p99 may reach {bound_ms:.1f} ms"), flush=True)
+        print(ROW.format("beside", "reads", "p50 ms", "p99 ms", "failed", "busy alone/s", "beside/s", "ratio", "rejected", "CPU steal", ""))
+        print(ROW.format("nothing", *alone.cells(), "", "", "", "", alone.steal(), f"p99 may reach {bound_ms:.1f} ms"), flush=True)
         passed = [measure(name, args, worker, bound_ms) for name in args.only]
     return int(alone.failed > 0 or not all(passed))
 
