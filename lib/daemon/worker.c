@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "daemon/process/scheduling.h"
 #include "env/posix/posix.h"
 
 #include <pthread.h>
@@ -69,6 +70,7 @@ static bool run_round(struct daemon_worker *w, bool must_run) {
     uint64_t now_ns = daemon_now_ns();
     if (must_run || count > 0 || now_ns >= w->due_ns)
         w->due_ns = w->config.run(w->config.user, entries, count, now_ns);
+    daemon_sched_allow_preemption();
     return !closed || count > 0;
 }
 

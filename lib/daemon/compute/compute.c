@@ -86,6 +86,7 @@ static void run_job(struct compute_pool *p, struct compute_job *job, unsigned th
     if (p->config.job_end)
         p->config.job_end(p->config.user);
     const uint64_t now_ns = daemon_now_ns();
+    daemon_sched_allow_preemption();
 
     pthread_mutex_lock(&p->lock);
     turns_charge(&o->account, now_ns - began_ns, now_ns);

@@ -1,6 +1,7 @@
 #include "daemon/process/scheduling.h"
 
 #include "base/backoff.h"
+#include "env/posix/posix.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -140,6 +141,17 @@ void daemon_sched_mark_bulk(void) {
                                        .sched_runtime = BATCH_SLICE_NS};
     if (class == SCHED_OTHER || class == SCHED_BATCH)
         (void)syscall(SYS_sched_setattr, 0, &attr, 0);
+}
+
+/* Linux charges a thread for its time, and checks its slice, whenever its CPU clock is read. */
+void daemon_sched_allow_preemption(void) {
+    static _Thread_local uint64_t checked_ns;
+    const uint64_t now_ns = posix_mono_ns();
+    if (now_ns - checked_ns < BATCH_SLICE_NS / 2)
+        return;
+    struct timespec used;
+    checked_ns = now_ns;
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
 }
 
 void daemon_sched_mark_urgent(void) {

@@ -43,6 +43,11 @@ void daemon_sched_setup(void);
  * loops. */
 void daemon_sched_mark_bulk(void);
 
+/* Let the kernel run a waiting thread now if the caller has used up its time slice. The kernel may
+ * otherwise notice that only at its next tick, up to 4 ms later. Call this between the steps of a
+ * long computation. It is cheap, and unlike sched_yield it gives up none of the thread's share. */
+void daemon_sched_allow_preemption(void);
+
 /* Mark the calling thread as one that clients wait for. The thread gets a short time slice whenever
  * the daemon does not use SCHED_BATCH. Without that, on a machine with CPU-bound programs, the
  * thread would wake only at the next tick, up to 4 ms after its disk write has completed. */

@@ -2,6 +2,7 @@
 #include "router/exec/batches/exec_batch.h"
 
 #include "core/json/json_item.h"
+#include "daemon/process/scheduling.h"
 #include "proto/checksum.h"
 
 enum {
@@ -98,6 +99,7 @@ bool exec__batch_respond_get(struct batch *b) {
             if (!item_is_intact(p))
                 return false;
             tc_buf_deinit(&p->item);
+            daemon_sched_allow_preemption();
         }
         api_write_batch_table_end(out);
     }

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/reader.h"
 #include "core/json/json_item.h"
+#include "daemon/process/scheduling.h"
 #include "daemon/worker.h"
 #include "router/exec/exec_checksum.h"
 
@@ -91,6 +92,7 @@ static void finish_page(struct exec_op *op) {
 /* Return false if the item is invalid. */
 static bool render_item(struct exec_op *op, struct tc_slice item) {
     const struct exec_page *p = op->state;
+    daemon_sched_allow_preemption();
     if (!op->sink && p->select != API_SELECT_COUNT)
         return json_add_untrusted_item(op->req->out, NULL, item) == TC_OK;
     if (item_check(item) != TC_OK)
