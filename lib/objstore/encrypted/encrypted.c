@@ -95,12 +95,12 @@ static tc_err put_plain(struct encrypted_store *e, const char *key, struct tc_sl
                         : objstore__compare_existing(&e->store, key, bytes);
 }
 
-/* A slow put may have arrived in the successor of a lost archive, which has another ring. */
+/* The put may have arrived in the successor of a lost archive, which has another ring. */
 static tc_err follow_new_ring(struct encrypted_store *e, const char *key, struct tc_slice bytes,
                               struct tc_slice stored) {
     const struct held_ring *held = NULL;
     struct tc_buf again = {0};
-    TC_TRY(keys__get(e, KEYS_WRITE, &held));
+    TC_TRY(keys__get(e, KEYS_PUT, &held));
     TC_ASSERT(held != NULL);
     if (held->record.ring_id == encrypted_object_ring_id(stored))
         return TC_OK;

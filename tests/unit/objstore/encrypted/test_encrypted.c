@@ -237,23 +237,38 @@ static void test_a_put_notices_a_loss_during_its_lease(void **state) {
     }
 }
 
-static void replace_archive_slowly(void) {
+static bool is_put_lost; /* it had arrived in the old archive */
+
+static void replace_archive_during_put(void) {
+    is_put_lost = try_get(world.raw, B) == TC_OK;
     replace_archive();
+}
+
+static void replace_archive_slowly(void) {
+    replace_archive_during_put();
     world_wait(OBJSTORE_KEYS_LEASE_MS);
 }
 
-static void test_a_stalled_put_leaves_no_object_with_a_lost_key(void **state) {
-    (void)state;
+static void interrupt_each_step_of_a_put(void (*replace)(void)) {
     for (unsigned calls = 0;; calls++) {
         struct objstore *writer = begin_encrypted(calls);
-        world_interrupt(calls, replace_archive_slowly);
+        world_interrupt(calls, replace);
         const tc_err err = put_text(writer, B, "b");
         if (!world_was_interrupted())
             break;
         if (err != TC_OK)
             OK(put_text(writer, B, "b"));
-        expect_text(world_process(OLD_KEY), B, "b");
+        if (err == TC_OK && is_put_lost)
+            FAILS(try_get(world.raw, B), TC_ENOTFOUND);
+        else
+            expect_text(world_process(OLD_KEY), B, "b");
     }
+}
+
+static void test_a_put_in_progress_leaves_no_object_with_a_lost_key(void **state) {
+    (void)state;
+    interrupt_each_step_of_a_put(replace_archive_slowly);
+    interrupt_each_step_of_a_put(replace_archive_during_put);
 }
 
 static void test_a_foreign_key_differs_from_an_unavailable_one(void **state) {
@@ -352,7 +367,7 @@ int main(void) {
         cmocka_unit_test(test_the_ring_is_repaired),
         cmocka_unit_test(test_an_emptied_archive_gets_a_new_ring),
         cmocka_unit_test(test_a_put_notices_a_loss_during_its_lease),
-        cmocka_unit_test(test_a_stalled_put_leaves_no_object_with_a_lost_key),
+        cmocka_unit_test(test_a_put_in_progress_leaves_no_object_with_a_lost_key),
         cmocka_unit_test(test_a_foreign_key_differs_from_an_unavailable_one),
         cmocka_unit_test(test_a_rewrap_survives_every_crash),
         cmocka_unit_test(test_two_archivers_agree_on_one_ring),
