@@ -251,8 +251,8 @@ static void find_nodes(struct autoadmin *a, uint64_t now_ns) {
                      "the cluster has too many stores, so the newest get no replicas; remove some: "
                      "count=%zu limit=%d",
                      a->stores.count, PLAN_NODES_MAX);
-    tc_err err =
-        catalog_move(&a->system, a->stores.addrs, min_u64(a->stores.count, PLAN_NODES_MAX));
+    const size_t count = a->stores.count + a->stores.displaced_count;
+    tc_err err = catalog_move(&a->system, a->stores.addrs, min_u64(count, PLAN_NODES_MAX));
     if (err != TC_OK) { /* start again from the seeds */
         catalog_stores_deinit(&a->stores);
         catalog_stores_init(&a->stores, a->rpc.rpc, a->options.storage.items,

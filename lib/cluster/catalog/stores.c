@@ -24,6 +24,7 @@ static bool is_unknown(const uint8_t *id) {
 struct list {
     struct catalog_store *at;
     size_t count;
+    size_t displaced_count; /* the last ones of `count` */
     struct tc_map by_id, by_addr;
 };
 
@@ -55,6 +56,14 @@ static const char *keep_string(struct catalog_stores *s, const char *text) {
     return kept;
 }
 
+static struct catalog_store *append_store(struct catalog_stores *s, struct list *l,
+                                          const uint8_t *id, const char *addr) {
+    struct catalog_store *to = &l->at[l->count++];
+    memcpy(to->id, id, sizeof to->id);
+    to->addr = keep_string(s, addr);
+    return to;
+}
+
 /* Ignores an address that is not of the form HOST:PORT, and a store or address that the list has
  * already. */
 static void add_store(struct catalog_stores *s, struct list *l, const uint8_t *id,
@@ -63,9 +72,7 @@ static void add_store(struct catalog_stores *s, struct list *l, const uint8_t *i
     if (colon == NULL || colon == addr || colon[1 + strspn(colon + 1, "0123456789")] != '\0' ||
         find_id(l, id) || find_addr(l, addr))
         return;
-    struct catalog_store *to = &l->at[l->count++];
-    memcpy(to->id, id, sizeof to->id);
-    to->addr = keep_string(s, addr);
+    struct catalog_store *to = append_store(s, l, id, addr);
     (void)tc_map_put(&l->by_id, id_key(id), to);
     (void)tc_map_put(&l->by_addr, tc_slice_str(addr), to);
 }
@@ -83,7 +90,8 @@ static void mark_seeds(const struct catalog_stores *s, struct list *l) {
 
 /* Make the list the current one, and free it. Return true if the addresses changed. */
 static bool adopt_list(struct catalog_stores *s, struct list *l) {
-    bool changed = s->at == NULL || l->count != s->count;
+    const size_t count = l->count - l->displaced_count;
+    bool changed = s->at == NULL || count != s->count || l->displaced_count != s->displaced_count;
     if (changed) {
         free(s->at);
         free((void *)s->addrs);
@@ -91,7 +99,8 @@ static bool adopt_list(struct catalog_stores *s, struct list *l) {
         s->addrs = tc_calloc(l->count + 1, sizeof *s->addrs);
     }
     mark_seeds(s, l);
-    s->count = l->count;
+    s->count = count;
+    s->displaced_count = l->displaced_count;
     for (size_t i = 0; i < l->count; i++) {
         changed = changed || s->addrs[i] != l->at[i].addr; /* equal strings are kept once */
         s->at[i] = l->at[i];
@@ -182,21 +191,44 @@ static bool is_cluster_member(const Tercet__Pb__StoreAddress *m, struct addrbook
            addrbook_decode_place(m, ret_place);
 }
 
+static bool was_heard_later(const Tercet__Pb__StoreAddress *a, const Tercet__Pb__StoreAddress *b) {
+    return a->spoke_s != 0 && (b->spoke_s == 0 || a->spoke_s < b->spoke_s);
+}
+
+/* Map each address to the listed store there that was heard last. */
+static struct tc_map last_heard_by_addr(const Tercet__Pb__AddressBook *book) {
+    struct tc_map last = {0};
+    for (size_t i = 0; i < book->n_stores; i++) {
+        Tercet__Pb__StoreAddress *m = book->stores[i];
+        const Tercet__Pb__StoreAddress *rival = tc_map_get(&last, tc_slice_str(m->addr));
+        if (m->listed && (rival == NULL || was_heard_later(m, rival)))
+            (void)tc_map_put(&last, tc_slice_str(m->addr), m);
+    }
+    return last;
+}
+
+static bool has_lost_address(const struct tc_map *last_heard, const Tercet__Pb__StoreAddress *m) {
+    return m->listed && was_heard_later(tc_map_get(last_heard, tc_slice_str(m->addr)), m);
+}
+
 /* Return the members in the address book. Of two stores at one address, a listed one wins, because
  * the other has left the directory: the node has a new disk, although its old store may still count
- * as recently heard. Otherwise the store that is known already wins. */
+ * as recently heard. If both are listed, the one that was heard last wins. Otherwise the store that
+ * is known already wins. */
 static struct list current_stores(struct catalog_stores *s, const Tercet__Pb__AddressBook *book) {
     struct list l = new_list(book->n_stores);
-    struct tc_map known = {0};
+    struct tc_map known = {0}, last_heard = last_heard_by_addr(book);
     struct addrbook_place p;
     for (size_t i = 0; i < s->count; i++)
         (void)tc_map_put(&known, id_key(s->at[i].id), &s->at[i]);
     for (int rank = 0; rank < 4; rank++)
         for (size_t i = 0; i < book->n_stores; i++)
             if (is_cluster_member(book->stores[i], &p) &&
+                !has_lost_address(&last_heard, book->stores[i]) &&
                 rank == 2 * !book->stores[i]->listed + !tc_map_get(&known, id_key(p.store)))
                 add_store(s, &l, p.store, p.addr);
     tc_map_deinit(&known);
+    tc_map_deinit(&last_heard);
     return l;
 }
 
@@ -226,6 +258,17 @@ static void add_unknown_seeds(struct catalog_stores *s, struct list *next) {
         else if (kind == SEED_UNREACHABLE && !s->has_directory)
             add_store(s, next, unknown_store_id, s->seeds[i]);
     }
+}
+
+static void add_displaced(struct catalog_stores *s, const Tercet__Pb__AddressBook *book,
+                          struct list *next) {
+    struct addrbook_place p;
+    for (size_t i = 0; i < book->n_stores; i++)
+        if (book->stores[i]->listed && addrbook_decode_place(book->stores[i], &p) &&
+            !is_unknown(p.store) && !find_id(next, p.store) && find_addr(next, p.addr)) {
+            (void)append_store(s, next, p.store, p.addr);
+            next->displaced_count++;
+        }
 }
 
 static bool lists_any(const Tercet__Pb__AddressBook *book) {
@@ -260,6 +303,7 @@ bool catalog_stores_find(struct catalog_stores *s) {
     add_from_address_book(s, book, &next);
     s->has_directory = lists_any(book);
     add_unknown_seeds(s, &next);
+    add_displaced(s, book, &next);
     tercet__pb__address_book__free_unpacked(book, NULL);
     return adopt_list(s, &next);
 }

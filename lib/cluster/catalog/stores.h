@@ -42,6 +42,9 @@ struct catalog_stores {
     struct catalog_store *at;
     const char **addrs; /* the addresses in `at` */
     size_t count;
+    /* Stores of the node directory whose address another store has taken. They follow the first
+     * `count` elements of both arrays, and cannot be called. */
+    size_t displaced_count;
     bool has_directory; /* the list includes the nodes of the node directory */
     size_t turn;        /* index of the node to query first */
 };
@@ -55,5 +58,10 @@ void catalog_stores_deinit(struct catalog_stores *s);
  * node responds, the list is unchanged. Takes at most STORES_TOTAL_DEADLINE_MS, plus the time
  * needed to identify unknown seeds. */
 bool catalog_stores_find(struct catalog_stores *s);
+
+/* Return true if s->at[i] is displaced. `s` may be NULL. */
+static inline bool catalog_stores_is_displaced(const struct catalog_stores *s, size_t i) {
+    return s && i >= s->count && i < s->count + s->displaced_count;
+}
 
 #endif

@@ -1,6 +1,7 @@
 /* Calls NodeInfo on the storage nodes: on all for their census, and on some for reports. */
 #include "base/minmax.h"
 #include "cluster/catalog/fan.h"
+#include "cluster/catalog/stores.h"
 #include "core/index/index.h"
 #include "proto/arena.h"
 #include "proto/bytes.h"
@@ -69,12 +70,13 @@ void shell_view_poll(struct shell_view *v, struct shell_observer *o) {
         Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
         request.since = &m->nodes[i].position;
         request.known_digest = at_rest ? m->nodes[i].digest : 0;
-        prepare_call(v, &calls, i, &request);
+        if (!catalog_stores_is_displaced(o->system->stores, i))
+            prepare_call(v, &calls, i, &request);
     }
     call_nodes(o, &calls);
     v->reports = shell_view_alloc(v, m->node_count, sizeof(void *));
     for (uint32_t i = 0; i < m->node_count; i++)
-        v->reports[i] = take_response(v, o, &calls.responses[i]);
+        v->reports[i] = calls.addrs[i] ? take_response(v, o, &calls.responses[i]) : NULL;
     uint32_t wrong = model_apply_reports(m, v->reports);
     daemon_metric_add(o->metrics->corrections_total, wrong);
     if (wrong > 0)

@@ -26,16 +26,19 @@ static Tercet__Pb__DirectoryState state_of(const struct plan_node *n) {
                          : TERCET__PB__DIRECTORY_STATE__DIRECTORY_UP;
 }
 
-/* An unreachable node that was completely drained is considered removed. */
-static bool is_gone(const struct shell_view *v, size_t i, struct tc_slice store) {
-    return v->snapshot.nodes[i].draining && !model_places_on(v->model, store);
+/* An unreachable node without replicas is considered removed if it was drained, or if another node
+ * has taken its address. */
+static bool is_gone(const struct catalog *c, const struct shell_view *v, size_t i,
+                    struct tc_slice store) {
+    return (v->snapshot.nodes[i].draining || catalog_stores_is_displaced(c->stores, i)) &&
+           !model_places_on(v->model, store);
 }
 
 static void draft_node(struct draft *d, const struct catalog *c, const struct shell_view *v,
                        size_t i) {
     const Tercet__Pb__NodeInfoReply *r = v->reports[i];
     const Tercet__Pb__DirectoryNode *before = r ? NULL : shell_view_recorded(v, c, i);
-    if (r == NULL && (before == NULL || is_gone(v, i, proto_slice(before->store_uuid))))
+    if (r == NULL && (before == NULL || is_gone(c, v, i, proto_slice(before->store_uuid))))
         return; /* the node is unknown or has been removed */
     Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
     tercet__pb__directory_node__init(n);
@@ -97,14 +100,26 @@ static bool lists_name_or_store(const struct draft *d, const Tercet__Pb__Directo
     return false;
 }
 
-/* Nothing would bring back the entry of a node that is down. It stays even if another node has its
- * recorded address, because discovery may find a newer one. */
-static void draft_undiscovered(struct draft *d, const Tercet__Pb__Directory *old) {
-    for (size_t i = 0; i < old->n_nodes; i++) {
-        if (lists_name_or_store(d, old->nodes[i]))
+/* Nothing would bring back the entry of a node that is down. It stays until discovery has found the
+ * node, or has noticed that another one responds at its address. */
+static void draft_undiscovered(struct draft *d, const struct catalog *c,
+                               const struct shell_view *v) {
+    const bool is_behind = is_discovery_behind(c, v);
+    for (size_t i = 0; i < v->directory->n_nodes; i++) {
+        const Tercet__Pb__DirectoryNode *old = v->directory->nodes[i];
+        const bool has_same_position =
+            i < d->directory.n_nodes && strcmp(d->nodes[i].node, old->node) == 0;
+        if (has_same_position ||
+            lists_name_or_store(d, old)) /* the first test avoids most searches */
+            continue;
+        const bool is_displaced = lists_node(d, old->node, old->addr) &&
+                                  model_places_on(v->model, proto_slice(old->store_uuid));
+        if (!is_behind && !is_displaced)
             continue;
         Tercet__Pb__DirectoryNode *n = &d->nodes[d->directory.n_nodes];
-        *n = *old->nodes[i];
+        *n = *old;
+        if (is_displaced)
+            n->state = TERCET__PB__DIRECTORY_STATE__DIRECTORY_DOWN;
         d->list[d->directory.n_nodes++] = n;
     }
 }
@@ -122,8 +137,8 @@ static void draft_fill(struct draft *d, const struct catalog *c, struct shell_vi
         draft_node(d, c, v, i);
     if (v->directory == NULL)
         draft_system_members(d, v);
-    else if (is_discovery_behind(c, v))
-        draft_undiscovered(d, v->directory);
+    else
+        draft_undiscovered(d, c, v);
 }
 
 static bool same_node(const Tercet__Pb__DirectoryNode *a, const Tercet__Pb__DirectoryNode *b) {

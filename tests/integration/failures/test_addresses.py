@@ -169,6 +169,23 @@ def test_a_stopped_node_is_remembered_if_discovery_is_late(hand):
     wait_for_table(db, "after")
 
 
+def test_a_stopped_node_is_remembered_if_its_address_is_taken(hand):
+    """A new table needs the zone of the stopped node, and gets its replica there when the node returns."""
+    db = client(hand)
+    wait_for_table(db, "before")
+    taken = hand.rpc["storage-c"]
+    hand.stop("storage-c", "storage-a")
+    hand.start("storage", "storage-a", "--memds", hand.rpc["memds-a"], "--rpc-listen", taken)
+    wait_for_table(db, "things")
+    hand.stop("autoadmin-a")
+    hand.start("autoadmin", "autoadmin-a", "--storage", taken)
+    wait_for_table(db, "after")
+    hand.storage("storage-c")
+    subprocess.run([BIN / "tercet", "heal", "--watch", "--storage", taken], check=True, timeout=40)
+    hand.stop("storage-b")
+    served(db, 0)
+
+
 def test_host_names_resolve_to_new_addresses(tmp_path):
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
         pytest.skip("mount namespaces are not permitted here")

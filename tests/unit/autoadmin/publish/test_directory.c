@@ -15,6 +15,7 @@
 /* ---- the catalog and the view */
 
 static Tercet__Pb__Directory *written;
+static bool has_replicas = true;
 
 tc_err catalog_write(struct catalog *s, const struct system_record *r, uint64_t expected) {
     (void)s, (void)expected;
@@ -49,7 +50,7 @@ tc_err shell_encryption_record(struct catalog *c, const struct shell_view *v) {
 
 bool model_places_on(const struct model *m, struct tc_slice store_uuid) {
     (void)m, (void)store_uuid;
-    return true;
+    return has_replicas;
 }
 
 /* ---- tests */
@@ -86,13 +87,17 @@ static void an_id_that_a_node_has_kept_is_used_again(void **state) {
     assert_int_equal(published_id(77, 2), 77);
 }
 
+static const struct catalog_stores UNDISCOVERED = {.count = 1};
+static const struct catalog_stores DISCOVERED = {.count = 2, .has_directory = true};
+
 struct outcome {
     uint64_t cluster_id;
     size_t node_count;
 };
 
 /* The record has no id, and lists a and b. Only a responds, at `addr`. */
-static struct outcome publish_without_b(const char *addr, uint32_t level, bool is_discovered) {
+static struct outcome publish_without_b(const char *addr, uint32_t level,
+                                        struct catalog_stores stores) {
     const char *const addrs[] = {addr, "b:1"};
     Tercet__Pb__DirectoryNode a = TERCET__PB__DIRECTORY_NODE__INIT, b = a, *listed[] = {&a, &b};
     Tercet__Pb__Directory old = TERCET__PB__DIRECTORY__INIT;
@@ -101,8 +106,8 @@ static struct outcome publish_without_b(const char *addr, uint32_t level, bool i
     const struct plan_node nodes[] = {{.alive = true}, {.alive = false}};
     struct shell_view v = {
         .snapshot.nodes = nodes, .reports = reports, .format_level = level, .directory = &old};
-    struct catalog_stores stores = {.has_directory = is_discovered};
-    struct catalog c = {.addrs = addrs, .addr_count = is_discovered ? 2 : 1, .stores = &stores};
+    struct catalog c = {
+        .addrs = addrs, .addr_count = stores.count + stores.displaced_count, .stores = &stores};
     struct shell_directory d = {0};
     a.node = report.node = (char[]){"a"};
     a.addr = (char[]){"a:1"};
@@ -125,14 +130,27 @@ static struct outcome publish_without_b(const char *addr, uint32_t level, bool i
 static void no_id_is_chosen_while_a_stopped_node_may_be_older(void **state) {
     (void)state;
     for (int is_discovered = 0; is_discovered <= 1; is_discovered++) {
-        assert_int_equal(publish_without_b("a:1", 2, is_discovered).cluster_id, 0);
-        assert_int_not_equal(publish_without_b("a:1", 3, is_discovered).cluster_id, 0);
+        const struct catalog_stores stores = is_discovered ? DISCOVERED : UNDISCOVERED;
+        assert_int_equal(publish_without_b("a:1", 2, stores).cluster_id, 0);
+        assert_int_not_equal(publish_without_b("a:1", 3, stores).cluster_id, 0);
     }
 }
 
 static void an_undiscovered_node_stays_if_its_address_was_taken(void **state) {
     (void)state;
-    assert_int_equal(publish_without_b("b:1", 4, /* is_discovered= */ false).node_count, 2);
+    assert_int_equal(publish_without_b("b:1", 4, UNDISCOVERED).node_count, 2);
+}
+
+static void a_displaced_node_stays_while_it_has_replicas(void **state) {
+    (void)state;
+    for (size_t noticed = 0; noticed <= 1; noticed++) {
+        const struct catalog_stores stores = {
+            .count = 1, .displaced_count = noticed, .has_directory = true};
+        has_replicas = false;
+        assert_int_equal(publish_without_b("b:1", 4, stores).node_count, 1);
+        has_replicas = true;
+        assert_int_equal(publish_without_b("b:1", 4, stores).node_count, 2);
+    }
 }
 
 int main(void) {
@@ -141,6 +159,7 @@ int main(void) {
         cmocka_unit_test(an_id_that_a_node_has_kept_is_used_again),
         cmocka_unit_test(no_id_is_chosen_while_a_stopped_node_may_be_older),
         cmocka_unit_test(an_undiscovered_node_stays_if_its_address_was_taken),
+        cmocka_unit_test(a_displaced_node_stays_while_it_has_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -88,10 +88,42 @@ static void no_store_of_a_large_cluster_is_left_out(void **state) {
     catalog_stores_deinit(&stores);
 }
 
+static void the_store_heard_last_displaces_the_other(void **state) {
+    static char addr[] = "127.0.0.1:7000";
+    static uint8_t ids[2][ADDRBOOK_UUID_BYTES] = {{1}, {2}};
+    static Tercet__Pb__StoreAddress entries[2], *list[] = {&entries[0], &entries[1]};
+    static const char *const seeds[] = {addr};
+    struct catalog_stores stores;
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        tercet__pb__store_address__init(&entries[i]);
+        entries[i].store_uuid = (ProtobufCBinaryData){.len = sizeof ids[i], .data = ids[i]};
+        entries[i].addr = addr;
+        entries[i].listed = true;
+    }
+    book.stores = list;
+    book.n_stores = 2;
+    catalog_stores_init(&stores, NULL, seeds, 1);
+    for (size_t turn = 0; turn < 4; turn++) {
+        const size_t running = turn % 2, stopped = 1 - running;
+        entries[running].spoke_s = 1;
+        entries[stopped].spoke_s = turn < 2 ? 5 : 0;
+        (void)catalog_stores_find(&stores);
+        assert_true(stores.count == 1 && stores.displaced_count == 1);
+        assert_memory_equal(stores.at[0].id, ids[running], sizeof ids[0]);
+        assert_memory_equal(stores.at[1].id, ids[stopped], sizeof ids[0]);
+    }
+    entries[0].listed = false;
+    assert_true(catalog_stores_find(&stores));
+    assert_true(stores.count == 1 && stores.displaced_count == 0);
+    catalog_stores_deinit(&stores);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_disk_replaces_the_old_store_once_it_is_listed),
         cmocka_unit_test(no_store_of_a_large_cluster_is_left_out),
+        cmocka_unit_test(the_store_heard_last_displaces_the_other),
     };
     return cmocka_run_group_tests_name("catalog stores", tests, NULL, NULL);
 }
