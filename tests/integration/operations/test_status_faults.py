@@ -271,19 +271,20 @@ def test_a_daemon_near_its_memory_limit(cluster):
 
 
 def test_an_overloaded_node(cluster):
+    """A store tolerates a queue of 300 ms for one table, so this takes many expensive Scans at once."""
     db, done = cluster.client(retries={"total_max_attempts": 1}, max_pool_connections=64), threading.Event()
     for n in range(20):
         db.put_item(TableName="things", Item={"pk": {"S": str(n)}, "v": {"L": [{"N": "1"}] * 10_000}})
-    absent = {f":v{n}": {"N": str(n)} for n in range(2, 6)}
+    absent = {f":v{n}": {"N": str(n)} for n in range(2, 14)}
 
     def scan_until_done():
         while not done.is_set():
             with contextlib.suppress(ClientError):
                 db.scan(TableName="things", ConsistentRead=True, FilterExpression=" OR ".join(f"contains(v, {name})" for name in absent),
                         ExpressionAttributeValues=absent)
-    with ThreadPoolExecutor(16) as pool:
+    with ThreadPoolExecutor(64) as pool:
         try:
-            for _ in range(16):
+            for _ in range(64):
                 pool.submit(scan_until_done)
             cluster.expect_alerts("TercetNodeOverloaded")
             let_time_pass(3, "the nodes evaluate their disks in three windows of this load")
