@@ -3,18 +3,21 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "engine/store/foreign_archive.h"
+#include "engine/store/store_offer.h"
 #include "rpc/buffer.h"
 #include "shell.h"
 
 enum {
     OFFER_DEADLINE_MS = 30000,
+    IN_PLACE_BYTES_MAX = 64 << 10, /* the offer thread packs more entries than this */
 };
 
 _Static_assert((int)FAILOVER_SERVERS_MAX >= (int)DAEMON_ADDRS_MAX, "every archiver has a slot");
 
-struct offer {
+struct shell_offer {
     struct shell *shell;
-    uint64_t group_id;
+    struct store_offer content;
+    uint64_t failover_key;
     uint64_t archiver_id;
     bool is_short;
 };
@@ -25,9 +28,9 @@ struct connected_archivers {
 };
 
 static void post_response(void *user, const struct rpc_reply *reply) {
-    struct offer *offer = user;
+    struct shell_offer *offer = user;
     struct shell_post *post = shell_post_new(SHELL_ARCHIVE);
-    post->group_id = offer->group_id;
+    post->group_id = offer->content.group_id;
     post->is_short = offer->is_short;
     post->archiver_id = offer->archiver_id;
     post->err = reply->err;
@@ -77,15 +80,13 @@ static bool is_any_connected(struct shell *s) {
 }
 
 /* On success, the offer belongs to post_response. */
-static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_buf *payload) {
+static tc_err send_to_archiver(struct shell *s, struct shell_offer *offer, struct tc_buf *payload) {
     struct connected_archivers connected = {0};
-    uint64_t key =
-        store_segment_may_spread(s->store, offer->group_id) ? offer->group_id : FAILOVER_KEY_FIRST;
     tc_err err = TC_EUNAVAILABLE;
     list_connected(daemon_peers_acquire(s->archivers), &connected);
     if (connected.servers.count > 0) {
-        size_t at =
-            failover_choose(&s->archiver_failover, &connected.servers, key, daemon_now_ns());
+        size_t at = failover_choose(&s->archiver_failover, &connected.servers, offer->failover_key,
+                                    daemon_now_ns());
         offer->archiver_id = connected.servers.ids[at];
         err = rpc_peer_request_buffer(connected.peers[at], TERCET__PB__FRAME_KIND__FRAME_SEGMENT,
                                       payload, OFFER_DEADLINE_MS, post_response, offer);
@@ -94,29 +95,58 @@ static tc_err send_to_archiver(struct shell *s, struct offer *offer, struct tc_b
     return err;
 }
 
-static void send_offer(struct shell *s, uint64_t group_id, struct tc_buf *payload) {
-    struct offer *offer = tc_calloc(1, sizeof *offer);
-    bool is_short = store_segment_is_short(s->store, group_id);
-    *offer = (struct offer){.shell = s, .group_id = group_id, .is_short = is_short};
-    if (send_to_archiver(s, offer, payload) == TC_OK) {
-        s->offers_out++;
-        s->short_out += is_short;
+static void send_offer(struct shell *s, struct shell_offer *offer) {
+    struct tc_buf payload = offer->content.packed;
+    const tc_err err = send_to_archiver(s, offer, &payload);
+    tc_buf_deinit(&payload);
+    if (err == TC_OK)
+        return;
+    s->offers_out--;
+    s->short_out -= offer->is_short;
+    store_archive_offer_failed(s->store, offer->content.group_id);
+    free(offer);
+}
+
+uint64_t shell_pack_offers(void *user, void **entries, size_t count, uint64_t now_ns) {
+    (void)now_ns;
+    for (size_t i = 0; i < count; i++) {
+        struct shell_post *post = shell_post_new(SHELL_PACKED);
+        post->offer = entries[i];
+        store_offer_pack(&post->offer->content);
+        shell_post_back(user, post);
+    }
+    return UINT64_MAX;
+}
+
+void shell_handle_packed_offer(struct shell *s, struct shell_post *post) {
+    s->jobs_out--;
+    send_offer(s, post->offer);
+}
+
+static void begin_offer(struct shell *s, struct store_offer content) {
+    const uint64_t group_id = content.group_id;
+    const bool may_spread = store_segment_may_spread(s->store, group_id);
+    struct shell_offer *offer = tc_malloc(sizeof *offer);
+    *offer = (struct shell_offer){.shell = s,
+                                  .content = content,
+                                  .failover_key = may_spread ? group_id : FAILOVER_KEY_FIRST,
+                                  .is_short = store_segment_is_short(s->store, group_id)};
+    s->offers_out++;
+    s->short_out += offer->is_short;
+    if (content.entry_bytes <= IN_PLACE_BYTES_MAX) {
+        store_offer_pack(&offer->content);
+        send_offer(s, offer);
         return;
     }
-    free(offer);
-    store_archive_offer_failed(s->store, group_id);
+    s->jobs_out++; /* a shutdown waits for it */
+    const tc_err err = daemon_worker_post_reserved(s->packer, offer);
+    TC_ASSERT(err == TC_OK);
 }
 
 void shell_archive(struct shell *s) {
+    struct store_offer content;
     while (!s->quiescing && s->offers_out - s->short_out < SHELL_OFFERS_MAX &&
-           s->short_out < SHELL_SHORT_MAX && is_any_connected(s)) {
-        struct tc_buf payload = {0};
-        uint64_t group_id = 0;
-        tc_err err = store_segment_next(s->store, &payload, &group_id);
-        if (err == TC_OK)
-            send_offer(s, group_id, &payload);
-        tc_buf_deinit(&payload);
-        if (err != TC_OK)
-            return;
-    }
+           s->short_out < SHELL_SHORT_MAX && is_any_connected(s) &&
+           store_offer_next(s->store, &content) == TC_OK)
+        begin_offer(s, content);
 }

@@ -102,7 +102,8 @@ static bool query_due(struct replica *r, uint64_t now_ns) {
     return !r->archive.end_known || now_ns >= r->archive.query_ns;
 }
 
-static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *out) {
+static bool build_next_offer(struct replica *r, uint64_t now_ns, struct store_offer *offer) {
+    struct tc_buf *out = &offer->packed;
     if (r->paxos == NULL || r->archive.offered || now_ns < r->archive.next_ns)
         return false;
     r->archive.next_ns = now_ns + (uint64_t)OFFER_PAUSE_MS * STORE_MS_NS;
@@ -116,8 +117,7 @@ static bool build_next_offer(struct replica *r, uint64_t now_ns, struct tc_buf *
         return false;
     if (r->archive.end_known && r->archive.verify_first && store__offer_pack_verify(r, out))
         return true;
-    if (r->archive.end_known && leads && segment_due(r, now_ns) &&
-        store__offer_pack_entries(r, out))
+    if (r->archive.end_known && leads && segment_due(r, now_ns) && store__offer_entries(r, offer))
         return true;
     if (r->archive.end_known && leads && !store__gap_is_suspected(r, now_ns))
         return false;
@@ -177,21 +177,32 @@ void store__archive_schedule(struct replica *r, uint64_t now_ns) {
         tc_list_push_back(&r->store->archive.offers, &r->archive.link);
 }
 
-tc_err store_segment_next(struct store *s, struct tc_buf *out, uint64_t *ret_group_id) {
+tc_err store_offer_next(struct store *s, struct store_offer *ret_offer) {
     uint64_t now_ns = store__now_ns(s);
     while (!tc_list_empty(&s->archive.offers)) {
         struct replica *r = TC_CONTAINER(s->archive.offers.next, struct replica, archive.link);
         tc_list_remove(&r->archive.link);
+        struct store_offer offer = {.group_id = r->group_id};
         store__work_begin(r);
-        const bool is_built = build_next_offer(r, now_ns, out);
+        const bool is_built = build_next_offer(r, now_ns, &offer);
         store__work_end(r);
         if (!is_built)
             continue;
         r->archive.offered = true;
-        *ret_group_id = r->group_id;
+        *ret_offer = offer;
         return TC_OK;
     }
     return TC_EEND;
+}
+
+tc_err store_segment_next(struct store *s, struct tc_buf *out, uint64_t *ret_group_id) {
+    struct store_offer offer;
+    TC_TRY(store_offer_next(s, &offer));
+    store_offer_pack(&offer);
+    tc_buf_append_slice(out, tc_buf_slice(&offer.packed));
+    tc_buf_deinit(&offer.packed);
+    *ret_group_id = offer.group_id;
+    return TC_OK;
 }
 
 bool store_segment_is_short(const struct store *s, uint64_t group_id) {

@@ -1,7 +1,7 @@
 /* Builds the offers that are sent to the archiver. */
 #include "engine/store/archive/offer.h"
 
-#include "base/assert.h"
+#include "base/alloc.h"
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/cluster/format_levels.h"
@@ -53,71 +53,38 @@ static void fill_common(const struct replica *r, Tercet__Pb__SegmentOffer *o) {
 
 /* ---- a leader's entries */
 
-struct segment {
-    Tercet__Pb__LogEntry *entries;
-    Tercet__Pb__LogEntry **pointers;
-    struct tc_blob **bodies;
-    size_t count;
-    uint64_t bytes;
-    uint64_t first_ns;
-    uint64_t last_ns;
-};
-
-static void segment_free(struct segment *g) {
-    for (size_t i = 0; i < g->count; i++)
-        tc_blob_unref(g->bodies[i]);
-    free(g->entries);
-    free((void *)g->pointers);
-    free((void *)g->bodies);
-}
-
-static void note_time(struct segment *g, const struct paxos_entry *e, const struct tc_blob *body) {
-    struct entry_write w;
-    if (e->type != PAXOS_WRITE || entry_write_decode(tc_blob_slice(body), &w) != TC_OK)
-        return;
-    if (g->first_ns == 0)
-        g->first_ns = w.hlc_ns;
-    g->last_ns = w.hlc_ns;
-}
-
-static void segment_add(struct segment *g, const struct paxos_entry *e, struct tc_blob *body) {
-    Tercet__Pb__LogEntry *to = &g->entries[g->count];
-    tercet__pb__log_entry__init(to);
-    to->index = e->index;
-    to->ballot = e->ballot;
-    to->chain = e->chain;
-    to->type = e->type;
-    to->body_crc = e->body_crc;
-    to->body_len = e->body_len;
-    to->body = proto_bytes(tc_blob_slice(body));
-    g->pointers[g->count] = to;
-    g->bodies[g->count] = body;
-    g->count++;
-    g->bytes += WAL_HEADER_BYTES + body->len;
-    note_time(g, e, body);
-}
-
-static void segment_read(struct replica *r, struct segment *g) {
+static void collect_entries(struct replica *r, struct store_offer *offer) {
     if (r->group.committed <= r->archive.archived)
         return;
     const size_t cap = min_u64(r->group.committed - r->archive.archived, OFFER_ENTRIES_MAX);
-    g->entries = calloc(cap, sizeof *g->entries);
-    g->pointers = calloc(cap, sizeof(Tercet__Pb__LogEntry *));
-    g->bodies = calloc(cap, sizeof(struct tc_blob *));
-    TC_ASSERT(g->entries && g->pointers && g->bodies);
-    uint64_t limit_bytes = r->store->options.segment_offer_bytes;
-    for (uint64_t at = r->archive.archived + 1; at <= r->group.committed; at++) {
+    while (offer->entry_count < cap && offer->entry_bytes < r->store->options.segment_offer_bytes) {
+        const uint64_t at = r->archive.archived + 1 + offer->entry_count;
         const struct paxos_entry *e = paxos_entry_at(r->paxos, at);
         struct tc_blob *body = NULL;
-        if (e == NULL || g->count == cap || g->bytes >= limit_bytes)
+        if (e == NULL)
             return;
         bool at_hand = store__log_has_body(r, e);
-        if (!at_hand && g->count == 0)
+        if (!at_hand && offer->entry_count == 0)
             store__log_fetch(r, STORE_FETCH_ARCHIVE, at);
         if (!at_hand || store__log_body(r, e, &body) != TC_OK)
             return;
-        segment_add(g, e, body);
+        if (offer->entries == NULL)
+            offer->entries = tc_malloc(cap * sizeof *offer->entries);
+        offer->entries[offer->entry_count] = *e;
+        offer->entries[offer->entry_count++].body = body;
+        offer->entry_bytes += WAL_HEADER_BYTES + body->len;
     }
+}
+
+/* Return the time of the first or last write, or 0 if there is none. */
+static uint64_t write_time_ns(const struct store_offer *offer, bool last) {
+    for (size_t i = 0; i < offer->entry_count; i++) {
+        const struct paxos_entry *e = &offer->entries[last ? offer->entry_count - 1 - i : i];
+        struct entry_write w;
+        if (e->type == PAXOS_WRITE && entry_write_decode(tc_blob_slice(e->body), &w) == TC_OK)
+            return w.hlc_ns;
+    }
+    return 0;
 }
 
 /* Mutant: entries count as archived as soon as they are sent. */
@@ -136,37 +103,64 @@ static void archive_fork_fill(struct replica *r, Tercet__Pb__SegmentOffer *offer
     r->archive.forks = false;
 }
 
-bool store__offer_pack_entries(struct replica *r, struct tc_buf *out) {
-    struct segment g = {0};
+bool store__offer_entries(struct replica *r, struct store_offer *offer) {
     Tercet__Pb__SegmentOffer o;
     uint64_t before = 0;
     if (!store__log_chain_at(r, r->archive.archived, &before))
         return false;
-    segment_read(r, &g);
-    bool any = g.count > 0;
-    if (any) {
-        store__log_fetch_release(r, STORE_FETCH_ARCHIVE, UINT64_MAX);
-        fill_common(r, &o);
-        o.first = g.entries[0].index;
-        o.last = g.entries[g.count - 1].index;
-        o.chain_before = before;
-        o.chain_after = g.entries[g.count - 1].chain;
-        o.entries = g.pointers;
-        o.n_entries = g.count;
-        /* A wrong clock may have put entry times in the future, so cap them at the current time. */
-        uint64_t wall_ns = store__wall_ns(r->store);
-        o.first_ms = store__min_ns(g.first_ns, wall_ns) / STORE_MS_NS;
-        o.last_ms = store__min_ns(g.last_ns, wall_ns) / STORE_MS_NS;
-        o.format_level = store__directory_level(r->store);
-        o.awaited = store__offer_is_awaited(r);
-        r->archive.is_short = store__offer_has_bundles(r) && g.bytes <= SHORT_BYTES_MAX;
-        r->archive.is_first = o.known_archived == 0;
-        archive_fork_fill(r, &o);
-        proto_append(out, &o.base);
-        count_unverified(r, o.last);
+    collect_entries(r, offer);
+    if (offer->entry_count == 0)
+        return false;
+    store__log_fetch_release(r, STORE_FETCH_ARCHIVE, UINT64_MAX);
+    fill_common(r, &o);
+    o.first = offer->entries[0].index;
+    o.last = offer->entries[offer->entry_count - 1].index;
+    o.chain_before = before;
+    o.chain_after = offer->entries[offer->entry_count - 1].chain;
+    /* A wrong clock may have put entry times in the future, so cap them at the current time. */
+    uint64_t wall_ns = store__wall_ns(r->store);
+    o.first_ms = store__min_ns(write_time_ns(offer, /* last= */ false), wall_ns) / STORE_MS_NS;
+    o.last_ms = store__min_ns(write_time_ns(offer, /* last= */ true), wall_ns) / STORE_MS_NS;
+    o.format_level = store__directory_level(r->store);
+    o.awaited = store__offer_is_awaited(r);
+    r->archive.is_short = store__offer_has_bundles(r) && offer->entry_bytes <= SHORT_BYTES_MAX;
+    r->archive.is_first = o.known_archived == 0;
+    archive_fork_fill(r, &o);
+    proto_append(&offer->packed, &o.base);
+    count_unverified(r, o.last);
+    return true;
+}
+
+static void fill_entry(const struct paxos_entry *e, Tercet__Pb__LogEntry *to) {
+    tercet__pb__log_entry__init(to);
+    to->index = e->index;
+    to->ballot = e->ballot;
+    to->chain = e->chain;
+    to->type = e->type;
+    to->body_crc = e->body_crc;
+    to->body_len = e->body_len;
+    to->body = proto_bytes(tc_blob_slice(e->body));
+}
+
+/* Two concatenated messages decode as one that has the fields of both. */
+void store_offer_pack(struct store_offer *offer) {
+    if (offer->entry_count == 0)
+        return;
+    Tercet__Pb__SegmentOffer o = TERCET__PB__SEGMENT_OFFER__INIT;
+    Tercet__Pb__LogEntry *entries = tc_malloc(offer->entry_count * sizeof *entries);
+    o.n_entries = offer->entry_count;
+    o.entries = tc_calloc(o.n_entries, sizeof(Tercet__Pb__LogEntry *));
+    for (size_t i = 0; i < o.n_entries; i++) {
+        o.entries[i] = &entries[i];
+        fill_entry(&offer->entries[i], &entries[i]);
     }
-    segment_free(&g);
-    return any;
+    proto_append(&offer->packed, &o.base);
+    for (size_t i = 0; i < o.n_entries; i++)
+        tc_blob_unref(offer->entries[i].body);
+    free((void *)o.entries);
+    free(entries);
+    free(offer->entries);
+    *offer = (struct store_offer){.group_id = offer->group_id, .packed = offer->packed};
 }
 
 /* ---- verification, fetches and queries */

@@ -4,10 +4,12 @@
 #ifndef TC_ENGINE_STORE_ARCHIVE_OFFER_H
 #define TC_ENGINE_STORE_ARCHIVE_OFFER_H
 
+#include "engine/store/store_offer.h"
 #include "engine/store/store_private.h"
 
-/* Offer the leader's committed entries that are not archived yet, as many as fit in one message. */
-bool store__offer_pack_entries(struct replica *r, struct tc_buf *out);
+/* Offer the leader's committed entries that are not archived yet, as many as fit in one message.
+ * store_offer_pack completes the offer. */
+bool store__offer_entries(struct replica *r, struct store_offer *offer);
 /* Offer the chain hashes of the range that the archiver wants to verify, and clear that request. */
 bool store__offer_pack_verify(struct replica *r, struct tc_buf *out);
 /* Request entries that only the archive still has. */

@@ -1,8 +1,10 @@
 /* When a store makes its offers, and which of them may go to any archiver. */
 #include "cluster.h"
 
+#include "base/crc32c.h"
 #include "core/cluster/format_levels.h"
 #include "engine/archive/positions.h"
+#include "engine/store/store_offer.h"
 
 /* Accept the store's next offer. Return true if it was an upload that any archiver may get. */
 static bool accept_offer(struct store *s, Tercet__Pb__SegmentReply *end) {
@@ -85,10 +87,70 @@ static void a_suspected_gap_is_checked_at_once(void **state) {
     cluster_deinit(&c);
 }
 
+/* Write entries that fill several offers and do not stay in the log's cache. Return the leader. */
+static int write_backlog(struct cluster *c) {
+    static char value[30000];
+    struct store_options options = store_options_default();
+    options.readers = 2;
+    options.segment_offer_bytes = options.wal_cache_bytes = 64 << 10;
+    memset(value, 'v', sizeof value - 1);
+    cluster_init(c, 23, &options);
+    cluster_create_group(c);
+    for (int i = 0; i < 20; i++)
+        cluster_put(c, i, value);
+    return cluster_wait_leader(c);
+}
+
+/* Pack, check and free the offer, and return the archiver's response. */
+static Tercet__Pb__SegmentReply finish_upload(struct store_offer *offer) {
+    Tercet__Pb__SegmentReply end = TERCET__PB__SEGMENT_REPLY__INIT;
+    store_offer_pack(offer);
+    Tercet__Pb__SegmentOffer *o =
+        tercet__pb__segment_offer__unpack(NULL, offer->packed.len, offer->packed.data);
+    assert_int_equal(o->group_id, GID);
+    assert_int_equal(o->n_entries, o->first ? o->last - o->first + 1 : 0);
+    assert_true(o->first_ms <= o->last_ms);
+    for (size_t i = 0; i < o->n_entries; i++) {
+        const Tercet__Pb__LogEntry *e = o->entries[i];
+        assert_int_equal(e->index, o->first + i);
+        assert_int_equal(e->body_crc, tc_crc32c(0, e->body.data, e->body.len));
+    }
+    end.archived = o->last;
+    end.archived_chain = o->chain_after;
+    tercet__pb__segment_offer__free_unpacked(o, NULL);
+    tc_buf_deinit(&offer->packed);
+    return end;
+}
+
+/* Accept the query and the entries without a body, and return the first offer of full size. */
+static struct store_offer first_upload(struct cluster *c, struct store *s) {
+    struct store_offer offer = {0};
+    for (int step = 0; step < 500 && offer.entry_bytes < 64 << 10; step++) {
+        cluster_run(c, 10);
+        if (store_offer_next(s, &offer) != TC_OK || offer.entry_bytes >= 64 << 10)
+            continue;
+        const Tercet__Pb__SegmentReply end = finish_upload(&offer);
+        store_archived(s, GID, &end);
+    }
+    assert_true(offer.entry_count > 0);
+    return offer;
+}
+
+static void an_offer_is_packed_without_its_store(void **state) {
+    (void)state;
+    static struct cluster c;
+    const int leader = write_backlog(&c);
+    struct store_offer offer = first_upload(&c, c.nodes[leader].store);
+    cluster_deinit(&c);
+    assert_true(offer.packed.len < 1000 && offer.entry_bytes >= 64 << 10);
+    (void)finish_upload(&offer);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(uploads_are_spread_from_level_3_except_the_first),
         cmocka_unit_test(a_suspected_gap_is_checked_at_once),
+        cmocka_unit_test(an_offer_is_packed_without_its_store),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
