@@ -1,9 +1,13 @@
-/* Tells the shell which requests are parked (request/park.h), so that it can time their waits. Call
+/* Requests that wait inside the store (request/park.h), as the shell sees them. Call
  * from the owner thread only. */
 #ifndef TC_ENGINE_STORE_STORE_PARKED_H
 #define TC_ENGINE_STORE_STORE_PARKED_H
 
 #include "engine/store/store.h"
+
+/* Like store_item_request, but the store frees the unpacked request, possibly before it returns.
+ * A request that has to wait is then not copied. */
+void store_item_request_take(struct store *s, uint64_t token, Tercet__Pb__ItemRequest *req);
 
 struct store_parked_token {
     uint64_t token;

@@ -101,10 +101,11 @@ static void set_deadline(struct store *s, struct store_parked *p) {
 /* Prepare the request to outlive the call that brought it. */
 static void keep_request(struct store *s, struct store_parked *p) {
     if (p->now.drop == NULL) {
-        p->bytes = protobuf_c_message_get_packed_size(p->now.state);
         p->now.state = proto_dup(p->now.state);
         p->now.drop = drop_message;
     }
+    if (p->now.drop == drop_message)
+        p->bytes = protobuf_c_message_get_packed_size(p->now.state);
     if (tc_list_empty(&p->link))
         set_deadline(s, p);
 }
@@ -269,6 +270,12 @@ void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,
 void store__request_run(struct store *s, uint64_t group_id, uint64_t token, store_handler *run,
                         const ProtobufCMessage *req) {
     struct store_continuation first = {.run = run, .state = (void *)(uintptr_t)req};
+    store__request_run_take(s, group_id, token, first);
+}
+
+void store__request_run_message_take(struct store *s, uint64_t group_id, uint64_t token,
+                                     store_handler *run, ProtobufCMessage *req) {
+    struct store_continuation first = {.run = run, .drop = drop_message, .state = req};
     store__request_run_take(s, group_id, token, first);
 }
 

@@ -41,6 +41,9 @@ struct store_continuation {
 /* Run a request of the group. The handler gets `req`, or a copy of it, and must not change it. */
 void store__request_run(struct store *s, uint64_t group_id, uint64_t token, store_handler *run,
                         const ProtobufCMessage *req);
+/* Like store__request_run, but takes ownership of an unpacked message. */
+void store__request_run_message_take(struct store *s, uint64_t group_id, uint64_t token,
+                                     store_handler *run, ProtobufCMessage *req);
 /* Return false if the running request does not match its checksum. A handler is never started with
  * such a request, which is rejected with TC_ECORRUPT. */
 bool store__request_is_intact(const struct store *s);

@@ -6,6 +6,7 @@
 #include "core/index/index.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
+#include "engine/store/store_parked.h"
 #include "proto/bytes.h"
 
 #include <stdio.h>
@@ -123,7 +124,8 @@ uint64_t cluster_send(struct cluster *c, int node, const struct op *op) {
     req.insight = op->insight;
     req.refused = op->refused;
     uint64_t token = ++c->next_token;
-    store_item_request(c->nodes[node].store, token, &req);
+    store_item_request_take(c->nodes[node].store, token,
+                            (Tercet__Pb__ItemRequest *)proto_dup(&req.base));
     if (!c->one_round)
         cluster_drain(c, &c->nodes[node]);
     tc_buf_deinit(&item);
