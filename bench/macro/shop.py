@@ -31,10 +31,11 @@ import orders
 from orders import Json, order, percentile
 from shop_postgres import Postgres, running_postgres
 from streams import PORT
-from streams_cluster import Client, Cluster, running_cluster
+from streams_cluster import Client, Cluster, running_cluster, wait_for
 
 ITEMS, REWRITTEN_ITEMS, LARGE_ITEMS = 10_000, 2000, 300
 PORTS_APART = 400
+QUIET_CORES, QUIET_SECONDS = 0.15, 0.3
 CURRENT, OLDER = "Tercet", "older build"
 # Requests cycle through the keys in a random order, so concurrent transactions do not conflict, and each write to `shop` changes its item.
 KEYS = itertools.cycle(orders.rng.sample(range(ITEMS), ITEMS))
@@ -122,6 +123,15 @@ def take_turn(cluster: Cluster, requests: pathlib.Path, args: argparse.Namespace
     result.failed += summary["errors"]
 
 
+def wait_until_quiet(cluster: Cluster) -> None:
+    """Wait for the archiving and compactions that a turn has left behind, which would otherwise slow down the other cluster's turn."""
+    def is_quiet() -> bool:
+        before = cluster.cpu_us()
+        time.sleep(QUIET_SECONDS)
+        return cluster.cpu_us() - before < QUIET_CORES * QUIET_SECONDS * 1e6
+    wait_for("the cluster's background work", is_quiet)
+
+
 def measure(operation: Operation, clusters: dict[str, Cluster], idle: dict[str, dict[str, float]], args: argparse.Namespace) -> dict[str, Result]:
     results = {name: Result() for name in clusters}
     with tempfile.TemporaryDirectory() as folder:
@@ -131,6 +141,8 @@ def measure(operation: Operation, clusters: dict[str, Cluster], idle: dict[str, 
         for i in range(args.rounds):
             for name in reversed(clusters) if i % 2 else clusters:
                 take_turn(clusters[name], requests, args, results[name])
+                if operation.writes and len(clusters) > 1:
+                    wait_until_quiet(clusters[name])
     time.sleep(args.settle if operation.writes else 0)
     for name, result in results.items():
         idle_s = time.monotonic() - began - result.seconds
