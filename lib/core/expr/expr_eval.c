@@ -75,7 +75,7 @@ static tc_err append_lists(struct expr_eval *e, struct item_value a, struct item
 
 static tc_err eval_path(struct expr_eval *e, struct tc_reader *r, bool live,
                         struct item_value *ret_value) {
-    if (!expr__read_path(r, e->old_item, live, ret_value) && live)
+    if (!expr__read_path(r, e->old_item, &e->indexes, live, ret_value) && live)
         return expr__eval_fail(e, NO_ATTRIBUTE);
     return TC_OK;
 }
@@ -83,7 +83,7 @@ static tc_err eval_path(struct expr_eval *e, struct tc_reader *r, bool live,
 static tc_err eval_if_not_exists(struct expr_eval *e, struct tc_reader *r, bool live,
                                  struct item_value *ret_value) {
     struct item_value fallback;
-    bool found = expr__read_path(r, e->old_item, live, ret_value);
+    bool found = expr__read_path(r, e->old_item, &e->indexes, live, ret_value);
     TC_TRY(expr__eval_operand(e, r, live && !found, &fallback));
     if (live && !found)
         *ret_value = fallback;

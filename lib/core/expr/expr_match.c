@@ -68,7 +68,7 @@ static void read_operand(struct match *m, bool live, struct operand *ret_operand
     enum expr_op op = expr__read_op(&m->r);
     ret_operand->found = false;
     if (op == OP_PATH) {
-        ret_operand->found = expr__read_path(&m->r, m->item, live, &ret_operand->value);
+        ret_operand->found = expr__read_path(&m->r, m->item, NULL, live, &ret_operand->value);
     } else if (op == OP_VALUE) {
         struct tc_slice encoded = tc_reader_lenbytes(&m->r);
         ret_operand->found = live && encoded.len > 0;
@@ -239,7 +239,7 @@ static bool match_comparison(struct match *m, bool live, enum expr_op op) {
     if (op == OP_TYPE)
         return match_type(m, live);
     if (op == OP_EXISTS || op == OP_NOT_EXISTS)
-        return expr__read_path(&m->r, m->item, live, &value) == (op == OP_EXISTS);
+        return expr__read_path(&m->r, m->item, NULL, live, &value) == (op == OP_EXISTS);
     return match_pair(m, live, op);
 }
 

@@ -212,9 +212,17 @@ bool expr__is_set(enum item_type type);
 /* Return v's nesting depth as item.h defines it: 1 for a scalar, a set or an empty container.
  * Descends at most `max` levels. */
 uint32_t expr__nesting(struct item_value v, uint32_t max);
-/* Read a path and look it up in `item`. If `live` is false, only skip over the path. */
-bool expr__read_path(struct tc_reader *r, struct tc_slice item, bool live,
-                     struct item_value *ret_value);
+
+/* expr_lookup.c: finding paths in an item */
+/* The indexes of one item's large maps and lists. Each is built when a path first enters it. */
+struct expr_indexes {
+    struct tc_arena memory;
+    struct expr_index *first;
+};
+/* Read a path and look it up in `item`. If `live` is false, only skip over the path. If `indexes`
+ * is NULL, each call may pass over the whole item. */
+bool expr__read_path(struct tc_reader *r, struct tc_slice item, struct expr_indexes *indexes,
+                     bool live, struct item_value *ret_value);
 
 /* expr_compile.c: check the expression's size and read its first token. */
 TC_MUST_USE tc_err expr__start(struct expr_parser *p, struct tc_slice text);
@@ -232,6 +240,7 @@ void expr__wrap_container(struct tc_buf *out, size_t start, enum item_type type,
 /* expr_eval.c: right-hand sides of SET */
 struct expr_eval {
     struct tc_slice old_item; /* the item that paths refer to; the key if there was no item */
+    struct expr_indexes indexes;
     struct tc_arena *scratch;
     struct tc_buf *diag;
     size_t out_start; /* where the new item begins in the out buffer */

@@ -245,6 +245,7 @@ tc_err expr_update(struct tc_slice program, struct tc_slice old_item, struct tc_
         return TC_OK;
     size_t start = out->len;
     tc_err err = write_item(&e, trie, base, out);
+    tc_arena_deinit(&e.indexes.memory);
     if (err != TC_OK)
         out->len = start;
     return err;

@@ -42,31 +42,6 @@ bool expr__next_child(struct expr_children *c, struct expr_child *ret_child) {
     return true;
 }
 
-/* Follow one path element, starting from the item if `first` is set and from *at otherwise. */
-static bool walk_step(struct tc_slice item, bool first, uint64_t tag, struct tc_slice name,
-                      struct item_value *at) {
-    if (tag & 1)
-        return !first && at->type == ITEM_L && item_list_get(*at, tag >> 1, at);
-    if (first)
-        return item.len > 0 && item_get(item, name, at);
-    return at->type == ITEM_M && item_map_get(*at, name, at);
-}
-
-bool expr__read_path(struct tc_reader *r, struct tc_slice item, bool live,
-                     struct item_value *ret_value) {
-    uint8_t count = tc_reader_u8(r);
-    struct item_value at = {0};
-    bool found = live && count > 0;
-    for (uint8_t i = 0; i < count; i++) {
-        uint64_t tag = tc_reader_varint(r);
-        struct tc_slice name = tag & 1 ? TC_SLICE_EMPTY : tc_reader_bytes(r, tag >> 1);
-        found = found && tc_reader_ok(r) && walk_step(item, i == 0, tag, name, &at);
-    }
-    if (found)
-        *ret_value = at;
-    return found;
-}
-
 bool expr__is_set(enum item_type type) {
     return type == ITEM_SS || type == ITEM_NS || type == ITEM_BS;
 }

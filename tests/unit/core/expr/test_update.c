@@ -355,6 +355,55 @@ static void updated_old_and_new(void **state) {
     request_deinit(&r);
 }
 
+/* The list l holds the numbers below `count`, and attribute nN holds the number N. */
+static void put_wide_item(struct tc_buf *item, int count) {
+    struct tc_buf list = {0};
+    tc_buf_append_varint(item, (uint64_t)count + 1);
+    for (int i = 0; i < count; i++) {
+        char number[16];
+        (void)snprintf(number, sizeof number, "%d", i);
+        put_value(&list, number);
+    }
+    tc_buf_append_str(item, "\1l");
+    item_put_container(item, ITEM_L, (uint64_t)count, tc_buf_slice(&list));
+    struct item_iter it = {tc_buf_slice(&list), (uint64_t)count, ITEM_L};
+    struct item_value v;
+    for (int i = 0; item_next(&it, NULL, &v); i++) {
+        tc_buf_printf(item, "\4n%03d", i);
+        item_put_value(item, v);
+    }
+    assert_int_equal(item_check(tc_buf_slice(item)), TC_OK);
+    tc_buf_deinit(&list);
+}
+
+static void paths_are_found_in_large_containers(void **state) {
+    (void)state;
+    struct request r;
+    struct tc_buf item = {0}, wanted = {0};
+    struct item_value sum;
+    char text[128];
+    for (int count = 126; count < 131; count++) {
+        tc_buf_clear(&item);
+        put_wide_item(&item, count);
+        for (int i = 0; i <= count; i++) {
+            request_init(&r, "", ":1=1");
+            (void)snprintf(
+                text, sizeof text,
+                "SET a = if_not_exists(l[%d], :1) + if_not_exists(a, if_not_exists(n%03d, l[0]))",
+                i, i);
+            assert_int_equal(run_update(&r, text, tc_buf_slice(&item), TC_SLICE_EMPTY), TC_OK);
+            (void)snprintf(text, sizeof text, "%d", i < count ? 2 * i : 1);
+            tc_buf_clear(&wanted);
+            put_value(&wanted, text);
+            assert_true(item_get(tc_buf_slice(&r.out), TC_SLICE_LIT("a"), &sum));
+            assert_true(tc_slice_eq(sum.encoded, tc_buf_slice(&wanted)));
+            request_deinit(&r);
+        }
+    }
+    tc_buf_deinit(&wanted);
+    tc_buf_deinit(&item);
+}
+
 int update_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_action),
@@ -364,6 +413,7 @@ int update_tests(void) {
         cmocka_unit_test(a_full_arena_leaves_no_output),
         cmocka_unit_test(each_projection),
         cmocka_unit_test(updated_old_and_new),
+        cmocka_unit_test(paths_are_found_in_large_containers),
     };
     return cmocka_run_group_tests_name("expr updates", tests, NULL, NULL);
 }
