@@ -18,10 +18,9 @@
 #include <pthread.h>
 
 enum {
-    ROUTE__PEERS_KEPT = 256, /* beyond this, a new stream replaces one that is idle and broken */
+    ROUTE__PEERS_KEPT = 256, /* beyond this, a new peer replaces one that is idle and broken */
     ROUTE__TRAFFIC_SLOTS = 1021,
-    ROUTE__PEERS_MAX =
-        4 * CLUSTER_STORES_MAX, /* two each, and as many for addresses that stores have left */
+    ROUTE__PEERS_MAX = 2 * CLUSTER_STORES_MAX, /* half are for addresses that stores have left */
     /* Idle time before a stream may be closed. A sender holds a peer for only microseconds. */
     ROUTE__PEER_IDLE_S = 600,
     ROUTE__DELETED_MAX = 32,
@@ -77,8 +76,10 @@ struct route__partitions {
     bool used; /* accessed since the last eviction sweep */
 };
 
+/* The streams to one storage node. */
 struct route__peer {
-    struct rpc_peer *peer;
+    struct rpc_peer *light;
+    struct rpc_peer *heavy; /* NULL until a table with heavy traffic calls the node */
     uint64_t used_ns;
 };
 
@@ -116,7 +117,7 @@ struct route {
     uint64_t failed_ns;  /* when a batch last failed on all memds nodes */
     uint32_t batches_in_flight;
     struct tc_map peers;         /* address -> struct route__peer */
-    struct rpc_peer *retired;    /* evicted connection that the retry thread will close */
+    struct route__peer *retired; /* evicted peer that the retry thread will close */
     struct daemon_worker *retry; /* entries: struct route__due */
     struct route__due *due;      /* accessed only by the retry thread */
     uint64_t in_flight;          /* finds and calls that have not completed */
@@ -268,7 +269,7 @@ void route__attempt_ended(struct route *r, struct route_call *c, tc_err err,
 struct rpc_peer *route__peer(struct route *r, const char *addr, uint64_t table_id);
 /* Count a request or response toward its table's traffic, by which route__peer chooses. */
 void route__note_message(struct route *r, uint64_t table_id, size_t bytes);
-/* Close the connection that was evicted from the peer table (route.retired), if there is one. Runs
+/* Close the peer that was evicted from the table (route.retired), if there is one. Runs
  * on the retry thread. */
 void route__peers_close_retired(struct route *r);
 void route__peers_close_all(struct route *r);

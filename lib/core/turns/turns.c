@@ -3,14 +3,14 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 
-uint64_t turns_use_ns(struct turns_use u, enum turns_half_life half_life, uint64_t now_ns) {
+uint64_t turns_use_at(struct turns_use u, enum turns_half_life half_life, uint64_t now_ns) {
     const uint64_t halvings = max_u64(now_ns >> half_life, u.period) - u.period;
-    return halvings < 64 ? u.ns >> halvings : 0;
+    return halvings < 64 ? u.amount >> halvings : 0;
 }
 
-void turns_use_add(struct turns_use *u, enum turns_half_life half_life, uint64_t ns,
+void turns_use_add(struct turns_use *u, enum turns_half_life half_life, uint64_t amount,
                    uint64_t now_ns) {
-    u->ns = turns_use_ns(*u, half_life, now_ns) + ns;
+    u->amount = turns_use_at(*u, half_life, now_ns) + amount;
     u->period = max_u64(now_ns >> half_life, u->period);
 }
 
@@ -61,7 +61,7 @@ static struct turns_account *least_used(const struct turns *t, uint64_t now_ns) 
     uint64_t least_ns = UINT64_MAX;
     for (struct tc_list *at = t->waiting.next; at != &t->waiting && least_ns > 0; at = at->next) {
         struct turns_account *a = TC_CONTAINER(at, struct turns_account, link);
-        const uint64_t used_ns = turns_use_ns(a->use, TURNS_16_MS, now_ns);
+        const uint64_t used_ns = turns_use_at(a->use, TURNS_16_MS, now_ns);
         if (!a->is_held && used_ns < least_ns) {
             least = a;
             least_ns = used_ns;

@@ -23,14 +23,14 @@ enum turns_half_life {
     TURNS_1_S = 30,
 };
 
-/* A sum of time that is halved periodically. A zeroed struct is ready for use. */
+/* A sum of time or bytes that is halved periodically. A zeroed struct is ready for use. */
 struct turns_use {
-    uint64_t ns;
-    uint64_t period; /* the number of the half-life in which `ns` was set */
+    uint64_t amount;
+    uint64_t period; /* the number of the half-life in which `amount` was set */
 };
 
-uint64_t turns_use_ns(struct turns_use u, enum turns_half_life half_life, uint64_t now_ns);
-void turns_use_add(struct turns_use *u, enum turns_half_life half_life, uint64_t ns,
+uint64_t turns_use_at(struct turns_use u, enum turns_half_life half_life, uint64_t now_ns);
+void turns_use_add(struct turns_use *u, enum turns_half_life half_life, uint64_t amount,
                    uint64_t now_ns);
 
 enum turns_kind {

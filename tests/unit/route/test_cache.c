@@ -346,6 +346,7 @@ int main(void) {
         cmocka_unit_test(own_writes_are_remembered_briefly),
         cmocka_unit_test(rows_that_span_partitions_fail_with_emoved),
         cmocka_unit_test(partition_end_is_reported),
+        cmocka_unit_test(a_heavy_table_fails_over_to_the_first_connection),
         cmocka_unit_test(memds_load_is_the_same_for_cold_caches),
         cmocka_unit_test(one_response_releases_all_its_waiters),
         cmocka_unit_test(lookups_are_encoded_as_protobuf),

@@ -13,6 +13,8 @@ void only_readable_records_confirm_a_deletion(void **state);
 /* test_index.c */
 void rows_that_span_partitions_fail_with_emoved(void **state);
 void partition_end_is_reported(void **state);
+/* test_peers.c */
+void a_heavy_table_fails_over_to_the_first_connection(void **state);
 /* test_lookup.c */
 void memds_load_is_the_same_for_cold_caches(void **state);
 void one_response_releases_all_its_waiters(void **state);

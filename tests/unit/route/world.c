@@ -46,6 +46,16 @@ static tc_err next_result(struct world *w) {
     return *w->failures++;
 }
 
+static void serve_storage(struct world *w, struct rpc_conn *conn, const struct rpc_frame *f) {
+    w->last_conn = conn;
+    if (w->only_conn && conn != w->only_conn) {
+        w->broken++;
+        rpc_conn_close(conn);
+    } else { /* an empty response means success */
+        rpc_conn_reply(conn, f->id, f->kind, next_result(w), TC_SLICE_EMPTY);
+    }
+}
+
 static void on_frames(void *user, struct rpc_conn *conn, struct rpc_frames *frames) {
     struct world *w = user;
     pthread_mutex_lock(&w->lock);
@@ -53,8 +63,8 @@ static void on_frames(void *user, struct rpc_conn *conn, struct rpc_frames *fram
         const struct rpc_frame *f = &frames->frames[i];
         if (f->kind == TERCET__PB__FRAME_KIND__FRAME_LOOKUP)
             serve_lookup(w, conn, f);
-        else /* storage: an empty response means success */
-            rpc_conn_reply(conn, f->id, f->kind, next_result(w), TC_SLICE_EMPTY);
+        else
+            serve_storage(w, conn, f);
     }
     pthread_mutex_unlock(&w->lock);
     rpc_frames_unref(frames);

@@ -31,6 +31,9 @@ struct world {
     size_t answers;         /* memds sends this many responses and holds the rest */
     const tc_err *failures; /* storage responds with these first */
     size_t failure_count;
+    const struct rpc_conn *last_conn; /* of the last storage request; only for comparisons */
+    const struct rpc_conn *only_conn; /* if set, a storage request breaks any other connection */
+    uint64_t broken;                  /* requests that did so */
     struct held held[HELD_MAX];
     size_t held_count;
     uint64_t lookups, messages, cpu_ns; /* memds' load, and its CPU time excluding gRPC */

@@ -20,8 +20,8 @@ static bool is_light(struct replica *r) {
     const struct store *s = r->store;
     const uint64_t now_ns = store__now_ns(s);
     const uint64_t half_life_ns = UINT64_C(1) << TURNS_1_S;
-    return fair_is_light(turns_use_ns(store__tenant(r)->use, TURNS_1_S, now_ns),
-                         turns_use_ns(s->schedule.time.heaviest, TURNS_1_S, now_ns),
+    return fair_is_light(turns_use_at(store__tenant(r)->use, TURNS_1_S, now_ns),
+                         turns_use_at(s->schedule.time.heaviest, TURNS_1_S, now_ns),
                          half_life_ns + now_ns % half_life_ns, s->request.overload.table_count);
 }
 

@@ -58,7 +58,7 @@ void store__work_charge(struct replica *r, uint64_t ns, uint64_t now_ns) {
     r->schedule.used_ns += ns;
     turns_charge(&t->account, ns, now_ns);
     turns_use_add(&t->use, TURNS_1_S, ns, now_ns);
-    if (t->use.ns > turns_use_ns(time->heaviest, TURNS_1_S, now_ns))
+    if (t->use.amount > turns_use_at(time->heaviest, TURNS_1_S, now_ns))
         time->heaviest = t->use;
 }
 

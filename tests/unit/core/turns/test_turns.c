@@ -111,10 +111,10 @@ static void background_work_does_not_count_as_delay(void **state) {
 
 static void use_is_forgotten(void **state) {
     (void)state;
-    const struct turns_use use = {.ns = 800, .period = 1};
-    assert_int_equal(turns_use_ns(use, TURNS_1_S, 0), 800);
-    assert_int_equal(turns_use_ns(use, TURNS_1_S, UINT64_C(3) << TURNS_1_S), 200);
-    assert_int_equal(turns_use_ns(use, TURNS_1_S, UINT64_C(65) << TURNS_1_S), 0);
+    const struct turns_use use = {.amount = 800, .period = 1};
+    assert_int_equal(turns_use_at(use, TURNS_1_S, 0), 800);
+    assert_int_equal(turns_use_at(use, TURNS_1_S, UINT64_C(3) << TURNS_1_S), 200);
+    assert_int_equal(turns_use_at(use, TURNS_1_S, UINT64_C(65) << TURNS_1_S), 0);
 }
 
 int main(void) {
