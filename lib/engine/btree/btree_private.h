@@ -275,8 +275,6 @@ bool btree__read_blocks(struct btree_pool *p);
 /* Evict clean pages that exceed the budget. Call it before an operation, never during one. */
 void btree__evict_pages(struct btree_pool *p);
 void btree__pool_drop_spare(struct btree_pool *p);
-/* Return true if a deleted file of this size goes to the pool's closer. */
-bool btree__closes_later(const struct btree_pool *p, uint32_t page_count);
 /* Open t->file if necessary. The pool may close it again when another tree opens its file.
  *   Errors   those of tc_fs_open; TC_EUNAVAILABLE if the process cannot open more files
  */

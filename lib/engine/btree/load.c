@@ -364,8 +364,8 @@ void btree_load_abort(struct btree_load *l) {
 }
 
 void btree_load_discard(struct btree_load *l, struct btree_pool *pool) {
-    if (l && btree__closes_later(pool, l->page_count)) {
-        pool->closer.close_take(pool->closer.user, l->file);
+    if (l) {
+        btree_pool_close_take(pool, l->file);
         l->file = NULL;
     }
     btree_load_abort(l);

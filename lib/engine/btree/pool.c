@@ -112,19 +112,22 @@ void *btree_pool_next_checkpoint(struct btree_pool *p, uint64_t *ret_dirty_bytes
 
 /* ---- files */
 
-bool btree__closes_later(const struct btree_pool *p, uint32_t page_count) {
-    return p->closer.close_take && (uint64_t)page_count * BTREE_PAGE_BYTES >= p->closer.from_bytes;
+void btree_pool_close_take(struct btree_pool *p, struct tc_file *file) {
+    if (p->closer.close_take)
+        p->closer.close_take(p->closer.user, file);
+    else
+        tc_file_close(file);
 }
 
 /* Without a descriptor, the unlink frees the blocks. */
 void btree_mark_obsolete(struct btree *t) {
-    t->obsolete = btree__closes_later(t->pool, t->space.page_count) && btree__file_open(t) == TC_OK;
+    t->obsolete = t->pool->closer.close_take && btree__file_open(t) == TC_OK;
 }
 
 static void close_file(struct btree *t) {
     tc_list_remove(&t->file_link);
     if (t->obsolete)
-        t->pool->closer.close_take(t->pool->closer.user, t->file);
+        btree_pool_close_take(t->pool, t->file);
     else
         tc_file_close(t->file);
     t->file = NULL;

@@ -25,8 +25,9 @@ struct tc_file;
 struct btree_closer {
     void (*close_take)(void *user, struct tc_file *file); /* NULL: the owner closes all files */
     void *user;
-    uint64_t from_bytes; /* the owner closes smaller files */
 };
+/* Close a file that is about to be deleted, through the pool's closer if it has one. */
+void btree_pool_close_take(struct btree_pool *p, struct tc_file *file);
 
 struct btree_pool_opts {
     size_t memory_bytes; /* page memory for all trees; 0: 64 MiB */

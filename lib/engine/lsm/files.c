@@ -1,5 +1,6 @@
 /* The names of a tree's files, the head file, and the removal of files. */
 #include "base/mutant.h"
+#include "engine/btree/pool.h"
 #include "engine/lsm/lsm_private.h"
 
 #include <inttypes.h>
@@ -126,6 +127,18 @@ tc_err lsm__head_write(const struct lsm_place *p, struct tc_slice head, uint32_t
 }
 
 /* ---- removal */
+
+void lsm_mark_obsolete(struct lsm *t) {
+    if (t == NULL)
+        return;
+    for (uint32_t i = 0; i < t->layer_count; i++)
+        btree_mark_obsolete(t->layers[i]->tree);
+    char path[TC_FS_PATH_MAX];
+    struct tc_file *head = NULL;
+    add_suffix(t->place.path, HEAD_SUFFIX, path);
+    if (t->head.len > 0 && open_file(&t->place, path, TC_FS_READ_ONLY, &head) == TC_OK)
+        btree_pool_close_take(t->opts.pool, head);
+}
 
 struct companions {
     const char *name;       /* of the base */

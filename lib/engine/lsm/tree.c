@@ -193,11 +193,6 @@ void lsm_close(struct lsm *t) {
     free(t);
 }
 
-void lsm_mark_obsolete(struct lsm *t) {
-    for (uint32_t i = 0; t && i < t->layer_count; i++)
-        btree_mark_obsolete(t->layers[i]->tree);
-}
-
 void lsm__make_layered(struct lsm *t) {
     struct btree_stats base = btree_stats(lsm__base(t));
     TC_ASSERT(!t->layered && t->runs_from_bytes > 0);

@@ -34,8 +34,7 @@
 #include <stdlib.h>
 
 enum {
-    SLOW_CLOSE_BYTES = 128 << 10, /* a smaller deleted file is not worth a job */
-    SEGMENT_BYTES_MIN = 4 << 20,  /* two of the largest entries */
+    SEGMENT_BYTES_MIN = 4 << 20, /* two of the largest entries */
     SEGMENTS_MIN = 8,
 };
 
@@ -138,12 +137,11 @@ static struct store *store_new(const struct store_env *env, const struct store_o
     s->index.outbox_ns = UINT64_MAX;
     fair_init(&s->request.overload.fair);
     store__schedule_init(s);
-    s->trees = btree_pool_new(&(struct btree_pool_opts){
-        .memory_bytes = o->cache_bytes,
-        .files_max = o->files_max,
-        .readers = o->readers,
-        .closer = {
-            .close_take = store__job_close_take, .user = s, .from_bytes = SLOW_CLOSE_BYTES}});
+    s->trees = btree_pool_new(
+        &(struct btree_pool_opts){.memory_bytes = o->cache_bytes,
+                                  .files_max = o->files_max,
+                                  .readers = o->readers,
+                                  .closer = {.close_take = store__job_close_take, .user = s}});
     store__readers_init(s);
     store__saves_init(s);
     tc_list_init(&s->control.waiting);

@@ -60,6 +60,13 @@ void store__jobs_cancel(struct store *s) {
 
 /* ---- closing deleted files */
 
+/* Even freeing one block can wait for the device. Small files get only a few descriptors, though,
+ * because thousands of tables may be deleted at once. */
+enum {
+    SMALL_FILE_BYTES = 128 << 10,
+    SMALL_CLOSES_MAX = 32,
+};
+
 struct close_job {
     struct store_job job;
     struct tc_file *file;
@@ -74,15 +81,23 @@ bool store_job_is_close(const struct store_job *j) {
 }
 
 static void close_done(struct store *s, struct store_job *j) {
-    (void)s;
+    s->runtime.closing_count--;
     if (j->cancelled)
         close_run(j);
     free(TC_CONTAINER(j, struct close_job, job));
 }
 
 void store__job_close_take(void *user, struct tc_file *file) {
+    struct store *s = user;
+    uint64_t bytes = 0;
+    if (s->runtime.closing_count >= SMALL_CLOSES_MAX && tc_file_size(file, &bytes) == TC_OK &&
+        bytes < SMALL_FILE_BYTES) {
+        tc_file_close(file);
+        return;
+    }
+    s->runtime.closing_count++;
     struct close_job *c = malloc(sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct close_job){.job = {.run = close_run, .done = close_done}, .file = file};
-    store__job_add(user, NULL, &c->job);
+    store__job_add(s, NULL, &c->job);
 }

@@ -26,6 +26,7 @@ struct store_runtime {
     struct tc_list jobs;      /* waiting for the worker */
     struct tc_list slow_jobs; /* one is moved to `jobs` per upkeep interval */
     size_t job_count;         /* length of `jobs` */
+    size_t closing_count;     /* deleted files that jobs hold open */
 
     struct tc_list saves; /* see save.h */
     struct tc_list low_priority_saves;
