@@ -175,6 +175,84 @@ static void commands_are_validated_and_need_the_format_level(void **state) {
     assert_int_equal(row.epoch, 0);
 }
 
+/* ---- writes right after an index row was delivered */
+
+#define INDEXED(g) ITEM("p", "s", "1", ",\"g\":{\"S\":\"" g "\"}")
+
+static size_t index_rows; /* in the last batch */
+static tc_err index_result;
+
+static void count_rows(struct cluster *c, struct node *n, const struct store_effect *e) {
+    (void)c;
+    Tercet__Pb__IndexRequest *m =
+        tercet__pb__index_request__unpack(NULL, e->payload.len, e->payload.data);
+    index_rows = m->n_rows;
+    tercet__pb__index_request__free_unpacked(m, NULL);
+    cluster_refuse_rows(n, e, index_result);
+}
+
+static void put_indexed_item(void) {
+    index_install_schema(&cluster, 1);
+    cluster.on_rows = count_rows;
+    index_result = TC_OK;
+    index_put(&cluster, GID, INDEXED("a"));
+    run_for(3000);
+}
+
+/* Change the item's index key, and return before the delivered outbox row is deleted. */
+static void deliver_a_change(void) {
+    const uint64_t token = index_send(&cluster, leader_node(), GID, TERCET__PB__ITEM_OP__ITEM_PUT,
+                                      INDEXED("b"), ++cluster.next_id);
+    assert_int_equal(cluster_wait(&cluster, token)->err, TC_OK);
+    assert_int_equal(leader_of(GID)->data.aux.outbox_count, 1);
+    index_rows = 0;
+    index_result = TC_EUNAVAILABLE; /* the next outbox row stays, and is sent repeatedly */
+}
+
+/* A write that extended the delivered row would also delete the key "a" again. */
+static void assert_one_change_is_sent(uint64_t token) {
+    assert_int_equal(wait_for(token)->err, TC_OK);
+    run_for(1000);
+    assert_int_equal(index_rows, 2);
+}
+
+static void a_transaction_starts_a_new_outbox_row(void **state) {
+    (void)state;
+    put_indexed_item();
+    struct attempt a = begin_attempt(1, 1);
+    deliver_a_change();
+    Tercet__Pb__TxnRequest req = step_of(&a, TERCET__PB__TXN_STEP__TXN_DECIDE);
+    Tercet__Pb__ItemRequest action = TERCET__PB__ITEM_REQUEST__INIT, *actions = &action;
+    action.op = TERCET__PB__ITEM_OP__ITEM_PUT;
+    action.request_id = req.txid;
+    action.item = proto_bytes(index_item_of(INDEXED("c")));
+    req.home_key = action.key = proto_bytes(index_key_of(proto_slice(action.item)));
+    req.actions = &actions;
+    req.n_actions = 1;
+    assert_one_change_is_sent(send_request(&req));
+}
+
+static void a_replicated_write_starts_a_new_outbox_row(void **state) {
+    (void)state;
+    Tercet__Pb__GroupRequest req = TERCET__PB__GROUP_REQUEST__INIT;
+    Tercet__Pb__GroupApply apply = TERCET__PB__GROUP_APPLY__INIT;
+    Tercet__Pb__GlobalRow sent = TERCET__PB__GLOBAL_ROW__INIT, *rows = &sent;
+    FENCE(GID, 1);
+    put_indexed_item();
+    deliver_a_change();
+    sent.item = proto_bytes(index_item_of(INDEXED("c")));
+    req.key = sent.key = proto_bytes(index_key_of(proto_slice(sent.item)));
+    sent.time_ns = leader_of(GID)->group.time.hlc_ns + 1;
+    sent.member = MEMBER + 1;
+    apply.rows = &rows;
+    apply.n_rows = 1;
+    req.group_id = GID;
+    req.epoch = 1;
+    req.apply = &apply;
+    store_global_request(leader_of(GID)->store, ++cluster.next_token, &req);
+    assert_one_change_is_sent(cluster.next_token);
+}
+
 int write_tests(void) {
     const struct CMUnitTest tests[] = {
         GLOBAL_TEST(every_write_gets_a_version_unless_its_condition_fails),
@@ -185,6 +263,8 @@ int write_tests(void) {
         GLOBAL_TEST(a_closed_group_only_completes_what_has_begun),
         GLOBAL_TEST(an_incomplete_group_serves_no_client_even_after_a_restart),
         GLOBAL_TEST(a_bulk_load_is_rejected),
+        GLOBAL_TEST(a_transaction_starts_a_new_outbox_row),
+        GLOBAL_TEST(a_replicated_write_starts_a_new_outbox_row),
         GLOBAL_TEST(commands_are_validated_and_need_the_format_level),
     };
     return cmocka_run_group_tests_name("writes", tests, NULL, NULL);

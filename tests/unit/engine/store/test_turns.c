@@ -4,6 +4,7 @@
 
 #include "core/expr/expr.h"
 #include "engine/store/request/park.h"
+#include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/turns.h"
 
 #include <stdio.h>
@@ -21,8 +22,9 @@ static int leader;
 static struct store *store;          /* the leader's */
 static struct tc_buf long_condition; /* true if the item has attribute a, which it tests first */
 
-static int setup(void **state) {
+static int setup_with_cache(void **state, size_t cache_bytes) {
     struct store_options options = index_options();
+    options.cache_bytes = cache_bytes;
     options.readers = 4;
     options.slice_bytes = 1;
     index_setup_with(state, &options);
@@ -36,6 +38,14 @@ static int setup(void **state) {
     store = c->nodes[leader].store;
     c->one_round = true;
     return 0;
+}
+
+static int setup(void **state) {
+    return setup_with_cache(state, index_options().cache_bytes);
+}
+
+static int setup_cold(void **state) {
+    return setup_with_cache(state, 1);
 }
 
 static int compile_condition(void **state) {
@@ -113,13 +123,17 @@ static void change_item_during(struct cluster *c, uint64_t token, const char *va
                      TC_OK);
 }
 
-static void a_filter_pauses_within_an_item_and_keeps_its_version(void **state) {
-    struct cluster *c = *state;
+static uint64_t scan_with_filter(struct cluster *c) {
     Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
-    const uint64_t token = ++c->next_token;
     req.group_id = GID;
     req.filter = proto_bytes(tc_buf_slice(&long_condition));
-    store_range_request(store, token, &req);
+    store_range_request(store, ++c->next_token, &req);
+    return c->next_token;
+}
+
+static void a_filter_pauses_within_an_item_and_keeps_its_version(void **state) {
+    struct cluster *c = *state;
+    const uint64_t token = scan_with_filter(c);
     change_item_during(c, token, NULL);
     assert_null(cluster_peek(c, token));
     const struct reply *r = cluster_wait(c, token);
@@ -165,6 +179,82 @@ static void a_condition_ends_although_the_item_keeps_changing(void **state) {
     assert_int_equal(cluster_peek(c, token)->err, TC_OK);
 }
 
+static void a_filter_that_runs_out_of_time_returns_its_rows(void **state) {
+    struct cluster *c = *state;
+    for (int key = 2; key < FLOOD; key++)
+        cluster_put(c, key, "more");
+    const uint64_t token = scan_with_filter(c);
+    for (int i = 0; i < TERMS + 10; i++)
+        cluster_drain(c, &c->nodes[leader]);
+    assert_null(cluster_peek(c, token));
+    c->clock.now_ns += (uint64_t)STORE_PARKED_MS_MAX * STORE_MS_NS;
+    const struct reply *r = cluster_wait(c, token);
+    assert_int_equal(r->err, TC_OK);
+    Tercet__Pb__RangeReply *m =
+        tercet__pb__range_reply__unpack(NULL, r->payload.len, r->payload.data);
+    assert_in_range(m->count, 1, FLOOD - 2);
+    tercet__pb__range_reply__free_unpacked(m, NULL);
+}
+
+static int comparisons_left;
+
+/* A handler whose comparisons take 10 ms each. It pauses as a condition does. */
+static void compare_slowly(struct store *s, uint64_t token, void *state) {
+    struct cluster *c = state;
+    (void)store__request_should_yield(s); /* nothing is repeated */
+    do
+        c->clock.now_ns += UINT64_C(10) * STORE_MS_NS;
+    while (--comparisons_left > 0 && !store__request_should_yield(s));
+    if (comparisons_left > 0)
+        store__request_yield(s);
+    else
+        store__reply(s, token, TC_OK, NULL);
+}
+
+static void keep_state(void *state) {
+    (void)state;
+}
+
+static void work_that_outlasts_the_deadline_stops_pausing(void **state) {
+    struct cluster *c = *state;
+    const struct store_continuation work = {.run = compare_slowly, .drop = keep_state, .state = c};
+    const uint64_t token = ++c->next_token;
+    int rounds = 0;
+    comparisons_left = STORE_PARKED_MS_MAX / 10 + 10;
+    store__request_run_take(store, GID, token, work);
+    for (; cluster_peek(c, token) == NULL; rounds++)
+        cluster_drain(c, &c->nodes[leader]);
+    assert_int_equal(cluster_peek(c, token)->err, TC_OK);
+    assert_true(rounds > 50);
+}
+
+/* Needs a turn in every round, until it expires. */
+static void yield_forever(struct store *s, uint64_t token, void *state) {
+    (void)token;
+    (void)state;
+    store__request_yield(s);
+}
+
+static void a_cold_read_does_not_wait_behind_paused_requests(void **state) {
+    struct cluster *c = *state;
+    const struct store_continuation work = {.run = yield_forever, .drop = keep_state};
+    c->nodes[leader].reads_hang = true;
+    const uint64_t token = read_group(c, GID);
+    for (int i = 0; i < FLOOD; i++)
+        store__request_run_take(store, GID, ++c->next_token, work);
+    for (int i = 0; i < 4 * FLOOD; i++)
+        cluster_drain(c, &c->nodes[leader]);
+    assert_null(cluster_peek(c, token));
+    for (int i = 0; i < FLOOD / 10; i++) {
+        for (struct store_job *j; (j = store_read_take(store)) != NULL; store_job_done(store, j))
+            store_job_run(j);
+        store__request_run_take(store, GID, ++c->next_token, work); /* uses up the round */
+        cluster_drain(c, &c->nodes[leader]);
+    }
+    assert_non_null(cluster_peek(c, token));
+    assert_int_equal(cluster_peek(c, token)->err, TC_OK);
+}
+
 /* Both tables consume the same capacity units. */
 static void overload_throttles_only_the_table_that_uses_the_time(void **state) {
     struct cluster *c = *state;
@@ -192,6 +282,10 @@ int turn_tests(void) {
         TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
         TEST(a_paused_condition_sees_a_change_of_the_item),
         TEST(a_condition_ends_although_the_item_keeps_changing),
+        TEST(a_filter_that_runs_out_of_time_returns_its_rows),
+        TEST(work_that_outlasts_the_deadline_stops_pausing),
+        cmocka_unit_test_setup_teardown(a_cold_read_does_not_wait_behind_paused_requests,
+                                        setup_cold, index_teardown),
         TEST(overload_throttles_only_the_table_that_uses_the_time),
     };
     const int failed = cmocka_run_group_tests_name("turns", tests, compile_condition, NULL);
