@@ -5,7 +5,6 @@
 #include "base/checksum.h"
 #include "base/minmax.h"
 #include "core/key/key.h"
-#include "engine/store/store.h"
 #include "jobs/runner/jobs_private.h"
 #include "jobs/runner/stored.h"
 #include "proto/bytes.h"
@@ -15,13 +14,15 @@
 #include <inttypes.h>
 
 enum {
-    BATCH_ITEMS = STORE_FILL_MAX,
-    SAFE_ITEMS = 100, /* per request: what all releases accept, and what hardly delays clients */
-    SAFE_REQUESTS = 1000, /* of that size must succeed in a row before a larger one is tried */
-    BATCH_BYTES = 1 << 20,
+    /* A batch is one log entry, which no replica can pause, so it should take about one slice. */
+    BATCH_ITEMS = 100,
+    BATCH_BYTES = 64 << 10, /* a batch with several items is full at this size */
+    BATCH_BYTES_MAX = 1 << 20,
     BATCHES = 5, /* per partition: one is filled while the others are written */
-    SMALL_REQUESTS =
-        100, /* small requests sent to a busy node before a full batch is tried again */
+    /* After a rejection by a busy node, this many small requests follow, one at a time. Older
+     * releases accept no larger ones while they serve clients. */
+    SMALL_REQUESTS = 100,
+    SMALL_ITEMS = 10,
     ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
     PARALLEL_CHECKSUMS = 4,
     CALL_MS = 10000,
@@ -42,7 +43,6 @@ struct batch {
     struct tc_buf bytes;
     struct tc_buf pieces; /* struct piece[] */
     size_t count;
-    bool rising;       /* the keys are in ascending order */
     struct call *call; /* NULL: no request is in flight */
     size_t call_count; /* items in that request */
     uint64_t call_ticket;
@@ -67,8 +67,7 @@ struct loader {
     size_t part_count;
     size_t bytes; /* total size of all batches */
     uint64_t written;
-    size_t safe_requests; /* upcoming requests to send singly, with at most SAFE_ITEMS */
-    bool is_damaged;      /* a batch has changed in memory, so the source must be read again */
+    bool is_damaged; /* a batch has changed in memory, so the source must be read again */
     struct tc_buf why;
 };
 
@@ -227,13 +226,9 @@ static bool pack_request(const struct part *p, const struct batch *b, size_t fir
     return true;
 }
 
-static size_t request_items(const struct loader *l) {
-    return l->safe_requests > 0 ? SAFE_ITEMS : BATCH_ITEMS;
-}
-
 /* Return how many of the `left` remaining items go into the next request. */
-static size_t next_count(const struct loader *l, struct part *p, size_t left) {
-    size_t max = p->small_requests > 0 ? STORE_FILL_SERVING : request_items(l);
+static size_t next_count(struct part *p, size_t left) {
+    size_t max = p->small_requests > 0 ? SMALL_ITEMS : BATCH_ITEMS;
     p->small_requests -= p->small_requests > 0;
     return left < max ? left : max;
 }
@@ -269,8 +264,6 @@ static tc_err await_response(struct loader *l, struct part *p, struct batch *b) 
     /* A request that failed may still arrive. A new ticket keeps it from being applied later. */
     if (err != TC_OK && err != TC_EBUSY && err != TC_EFULL && b->call_ticket == p->ticket)
         p->has_ticket = false;
-    if (err == TC_OK && l->safe_requests > 0)
-        l->safe_requests--;
     Tercet__Pb__FillReply *response =
         err == TC_OK ? tercet__pb__fill_reply__unpack(NULL, reply.len, reply.data) : NULL;
     if (err == TC_OK && response == NULL)
@@ -316,17 +309,13 @@ static tc_err write_items(struct loader *l, struct part *p, struct batch *b, siz
             tc_buf_append_str(&l->why, "an item in memory does not match its checksum");
             return TC_EUNAVAILABLE;
         }
-        if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EBUSY)
-            l->safe_requests = SAFE_REQUESTS;
-        if (count > request_items(l))
-            return write_batch(l, p, b, first, count);
         if (err == TC_ELIMIT && count > 1) { /* too large together with their index rows */
             TC_TRY(write_batch(l, p, b, first, count / 2));
             return write_batch(l, p, b, first + count / 2, count - count / 2);
         }
         if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EUNSUPPORTED)
             return report_rejection(l, p, err);
-        if (err == TC_EBUSY && count > STORE_FILL_SERVING) {
+        if (err == TC_EBUSY && count > SMALL_ITEMS) {
             p->small_requests = SMALL_REQUESTS;
             return write_batch(l, p, b, first, count);
         }
@@ -338,7 +327,7 @@ static tc_err write_batch(struct loader *l, struct part *p, struct batch *b, siz
                           size_t count) {
     tc_err err = TC_OK;
     for (size_t done = 0, now = 0; done < count && err == TC_OK; done += now) {
-        now = b->call ? b->call_count : next_count(l, p, count - done);
+        now = b->call ? b->call_count : next_count(p, count - done);
         err = write_items(l, p, b, first + done, now);
     }
     return err;
@@ -346,10 +335,6 @@ static tc_err write_batch(struct loader *l, struct part *p, struct batch *b, siz
 
 static struct batch *open_batch(struct part *p) {
     return &p->batches[p->started % BATCHES];
-}
-
-static struct tc_slice last_key(const struct batch *b) {
-    return batch_slice(b, 2 * (b->count - 1));
 }
 
 /* Finish writing the oldest batches, until at most `left` are in flight. */
@@ -365,22 +350,15 @@ static tc_err finish_batches(struct loader *l, struct part *p, size_t left) {
     return TC_OK;
 }
 
-/* Requests can overtake each other, so the batches in flight must not share a key. */
-static bool may_overlap(const struct loader *l, const struct part *p, const struct batch *b) {
-    const struct batch *before = &p->batches[(p->started + BATCHES - 1) % BATCHES];
-    return l->safe_requests == 0 && before->rising && b->rising &&
-           tc_slice_cmp(last_key(before), batch_slice(b, 0)) < 0;
-}
-
 /* Start sending the open batch. */
 static tc_err flush_batch(struct loader *l, struct part *p) {
     struct batch *b = open_batch(p);
-    TC_TRY(finish_batches(l, p, may_overlap(l, p, b) ? BATCHES - 2 : 0));
+    TC_TRY(finish_batches(l, p, p->small_requests == 0 ? BATCHES - 2 : 0));
     if (!jobs__may_continue(l->jobs)) /* another worker may have finished this table by now */
         return TC_ECLOSED;
     p->started++;
     if (b->count > 0) /* a failure is retried when the batch is finished */
-        TC_IGNORE(send_request(l, p, b, 0, next_count(l, p, b->count)));
+        TC_IGNORE(send_request(l, p, b, 0, next_count(p, b->count)));
     return TC_OK;
 }
 
@@ -393,15 +371,18 @@ static tc_err flush_all(struct loader *l) {
     return err;
 }
 
-/* Of two items with the same key the later one must win, so they cannot share a batch. */
-static bool has_key(struct batch *b, struct tc_slice key) {
-    if (b->rising && tc_slice_cmp(last_key(b), key) < 0)
-        return false;
-    b->rising = false;
-    for (size_t i = 0; i < b->count; i++)
-        if (tc_slice_eq(batch_slice(b, 2 * i), key))
-            return true;
+/* Return true if a batch that is open or in flight has a key with this checksum. */
+static bool is_pending(const struct part *p, uint64_t key_checksum) {
+    for (const struct batch *b = p->batches; b < p->batches + BATCHES; b++)
+        for (size_t i = 0; i < b->count; i++)
+            if (piece_at(b, 2 * i)->checksum == key_checksum)
+                return true;
     return false;
+}
+
+static bool has_room(const struct batch *b, size_t bytes) {
+    return b->count < BATCH_ITEMS && (b->count < 2 || b->bytes.len < BATCH_BYTES) &&
+           b->bytes.len + bytes <= BATCH_BYTES_MAX;
 }
 
 static bool covers_key(const struct part *p, struct tc_slice key) {
@@ -428,18 +409,20 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
     }
-    struct batch *b = open_batch(p);
-    const size_t count_max = b->rising ? request_items(l) : SAFE_ITEMS; /* for has_key */
-    if (b->count >= count_max || b->bytes.len + key.len + item.len > BATCH_BYTES || has_key(b, key))
+    /* Of two items with the same key the later one must win, and requests can overtake each other.
+     */
+    const bool repeats = is_pending(p, checksums[0]);
+    if (repeats || !has_room(open_batch(p), key.len + item.len))
         TC_TRY(flush_batch(l, p));
+    if (repeats)
+        TC_TRY(finish_batches(l, p, /* left= */ 0));
     if (l->bytes + key.len + item.len > ALL_BYTES)
         TC_TRY(flush_all(l));
-    b = open_batch(p);
+    struct batch *b = open_batch(p);
     TC_ASSERT(b->count < BATCH_ITEMS);
     l->bytes += key.len + item.len;
     add_piece(b, key, checksums[0]);
     add_piece(b, item, checksums[1]);
-    b->rising = b->count == 0 || b->rising;
     b->count++;
     return TC_OK;
 }

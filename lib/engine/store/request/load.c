@@ -4,7 +4,6 @@
 #include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/item/capacity.h"
-#include "engine/store/archive/idle.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/reshape/split.h"
 
@@ -172,10 +171,7 @@ static bool counts_as_demand(tc_err admitted) {
 void store__load_note(struct replica *r, struct tc_slice key, tc_err admitted) {
     if (!counts_as_demand(admitted) || r->group_id == STORE_SYSTEM_GID)
         return;
-    const uint64_t now_ns = store__now_ns(r->store);
-    if (!store__idle_is_canary(r))
-        r->store->request.last_client_ns = now_ns;
-    record_request(r, key, now_ns);
+    record_request(r, key, store__now_ns(r->store));
 }
 
 void store__load_note_row(struct replica *r, struct tc_slice key, tc_err admitted) {

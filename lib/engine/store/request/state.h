@@ -69,8 +69,7 @@ struct store_overload {
 
 struct store_request {
     struct store_overload overload;
-    uint64_t last_client_ns; /* time of the latest client request */
-    size_t insight_rings;    /* allocated sample rings; see insights.h */
+    size_t insight_rings; /* allocated sample rings; see insights.h */
     uint64_t insight_sweep_ns;
     struct tc_buf changes; /* of the entry that is being built; see capture.h */
 

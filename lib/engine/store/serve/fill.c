@@ -1,5 +1,5 @@
 /* Bulk load for restores and imports: many items per entry, into a table that is not serving
- * yet. It consumes no provisioned capacity and yields to other work on the node. */
+ * yet. It consumes no provisioned capacity and takes turns with the other tables. */
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "core/item/item.h"
@@ -15,43 +15,22 @@
 #include "engine/store/request/park.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
-#include "engine/store/schedule/schedule.h"
+#include "engine/store/schedule/turns.h"
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
 enum {
-    OUTBOX_ROWS_MAX = 10000,        /* wait while the indexes are this far behind */
-    OVERLOADED_RATE = 5000000,      /* bytes per second while the node throttles clients */
-    SERVING_RATE = 4000000,         /* bytes per second while the node serves clients */
-    BUSY_RATE = 20000000,           /* bytes per second while its threads wait for a CPU */
-    SERVING_MS = 50,                /* the node counts as serving for this long after a request */
-    UNUSED_MS = 10000,              /* and as having no clients after this long */
-    ITEM_COST = 1000,               /* overhead in bytes charged per item */
-    PAGE_BYTES = 2 << 20,           /* per checksum page, including ITEM_COST */
-    SERVING_PAGE_BYTES = 128 << 10, /* the same while clients send requests to this node */
+    OUTBOX_ROWS_MAX = 10000,   /* wait while the indexes are this far behind */
+    OVERLOADED_RATE = 5000000, /* bytes per second while the node throttles clients */
+    ITEM_COST = 1000,          /* overhead in bytes charged per item */
+    PAGE_BYTES = 2 << 20,      /* per checksum page, including ITEM_COST */
 };
 
-static bool had_client_within(const struct store *s, uint64_t ms) {
-    return s->request.last_client_ns != 0 &&
-           store__now_ns(s) < s->request.last_client_ns + ms * STORE_MS_NS;
-}
-
-static bool is_serving(const struct store *s) {
-    return had_client_within(s, SERVING_MS);
-}
-
-/* A bulk load alone can saturate the CPU, which matters only if the node has clients. */
-static bool needs_pacing(const struct store *s) {
-    return store__overload_share(s) < FAIR_ALL || is_serving(s) ||
-           (!store__schedule_has_spare_time(s) && had_client_within(s, UNUSED_MS));
-}
-
-/* Even on a busy node, a small table loads immediately and a large one makes progress. */
-static bool may_fill_now(const struct replica *r, size_t count) {
+/* Throttled requests do not compete for turns, so the load would take the time that they lack. */
+static bool may_fill_now(const struct replica *r) {
     const struct store *s = r->store;
-    if (r->data.aux.outbox_count > OUTBOX_ROWS_MAX || (is_serving(s) && count > STORE_FILL_SERVING))
-        return false;
-    return !needs_pacing(s) || store__now_ns(s) >= s->serve.fill_ns;
+    return r->data.aux.outbox_count <= OUTBOX_ROWS_MAX &&
+           (store__overload_share(s) >= FAIR_ALL || store__now_ns(s) >= s->serve.fill_ns);
 }
 
 /* Delay the next batch according to the size of this one. */
@@ -59,10 +38,7 @@ static void charge_fill(struct store *s, const Tercet__Pb__FillRequest *req) {
     uint64_t bytes = 0;
     for (size_t i = 0; i < req->n_items; i++)
         bytes += req->keys[i].len + req->items[i].len + ITEM_COST;
-    uint64_t rate = store__overload_share(s) < FAIR_ALL ? OVERLOADED_RATE : BUSY_RATE;
-    if (is_serving(s) && rate > SERVING_RATE)
-        rate = SERVING_RATE;
-    s->serve.fill_ns = store__now_ns(s) + bytes * 1000 * STORE_MS_NS / rate;
+    s->serve.fill_ns = store__now_ns(s) + bytes * 1000 * STORE_MS_NS / OVERLOADED_RATE;
 }
 
 static tc_err admit_fill(struct replica *r, const Tercet__Pb__FillRequest *req) {
@@ -77,11 +53,11 @@ static tc_err admit_fill(struct replica *r, const Tercet__Pb__FillRequest *req) 
             return TC_EINVAL;
     }
     TC_TRY(store__admit_room(r, /* deletes= */ false));
-    return store__request_is_resumed(r->store) || may_fill_now(r, req->n_keys) ? TC_OK : TC_EBUSY;
+    return store__request_is_resumed(r->store) || may_fill_now(r) ? TC_OK : TC_EBUSY;
 }
 
 /* The source table may hold items that a client could not write now: an index was added after them,
- * or the restore overrides the indexes. `forced` lifts the limit of item collections; has_turn
+ * or the restore overrides the indexes. `forced` lifts the limit of item collections; may_fill_now
  * bounds the outbox. */
 static tc_err add_items(struct txn_entry *e, const Tercet__Pb__FillRequest *req) {
     struct tc_buf message = {0};
@@ -167,7 +143,6 @@ void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *
 /* ret_next: the page's last key, if more items may follow. */
 static tc_err sum_page(struct replica *r, struct tc_slice after,
                        Tercet__Pb__FillChecksumReply *reply, struct tc_buf *ret_next) {
-    const uint64_t bytes_max = is_serving(r->store) ? SERVING_PAGE_BYTES : PAGE_BYTES;
     const Tercet__Pb__Partition *p = r->desc->partition;
     struct store_span span = {
         .start = proto_slice(p->start), .end = proto_slice(p->end), .after = after};
@@ -184,7 +159,7 @@ static tc_err sum_page(struct replica *r, struct tc_slice after,
         bytes += item.len + ITEM_COST;
         tc_buf_clear(ret_next);
         tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
-        if (bytes >= bytes_max)
+        if (bytes >= PAGE_BYTES || store__slice_is_over(r->store, 0))
             break;
         err = store__span_next(&span, &c);
     }

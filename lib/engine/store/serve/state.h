@@ -12,7 +12,7 @@ struct replica_serve {
 struct store_serve {
     struct tc_buf body;                   /* scratch space for encoding a write */
     const struct txn_query *retried_read; /* the deferred read that is running again, or NULL */
-    uint64_t fill_ns; /* earliest time at which a busy node accepts the next bulk load batch */
+    uint64_t fill_ns; /* when an overloaded node accepts the next bulk load batch */
 };
 
 #endif

@@ -23,7 +23,8 @@ enum {
     BASE_REWRITES_MAX = 2, /* they take long, and must leave turns for the runs */
     STEP_PAGES_MAX = 256,
     RETRY_MS = 1000,
-    BULK_ENTRY_BYTES = 64 << 10,
+    BULK_ENTRY_BYTES = 64 << 10, /* a batch of jobs/runner/loader.c reaches one of these sizes */
+    BULK_ENTRY_MUTATIONS = 100,
     BULK_PAUSE_MS = 10000, /* a bulk load may pause this long to read its source */
     DELETION_WAIT_MS = 120000,
     SMALL_REWRITE_BYTES = 1 << 20,
@@ -129,7 +130,8 @@ static void step_done(struct store *s, struct store_job *j) {
 /* ---- starting */
 
 void store__compaction_note_write(struct replica *r, const struct entry_write *w) {
-    if (w->mutations.len >= BULK_ENTRY_BYTES && w->mutation_count > 1)
+    if (w->mutation_count >= BULK_ENTRY_MUTATIONS ||
+        (w->mutations.len >= BULK_ENTRY_BYTES && w->mutation_count > 1))
         r->snapshot.loading_until_ns =
             store__now_ns(r->store) + (uint64_t)BULK_PAUSE_MS * STORE_MS_NS;
 }

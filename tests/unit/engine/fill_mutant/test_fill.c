@@ -133,8 +133,8 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
         assert_int_equal(fill_item(c, json, &sent), TC_OK);
     }
     struct store *leader = c->nodes[index_leader(c, GID)].store;
-    leader->request.last_client_ns =
-        store__now_ns(leader); /* pages are small while clients are served */
+    leader->options.readers = 1;
+    leader->options.slice_bytes = 1000; /* a page ends with its slice */
     assert_true(read_sum(c, &stored) > 1);
     assert_memory_equal(&stored, &sent, sizeof sent);
     Tercet__Pb__FillChecksumRequest req = TERCET__PB__FILL_CHECKSUM_REQUEST__INIT;

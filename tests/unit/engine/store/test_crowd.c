@@ -133,7 +133,7 @@ static int send_fill_batch(struct cluster *c, int node, int first) {
     return refused - 1;
 }
 
-/* A bulk load yields to client requests but is not starved. */
+/* A bulk load slows down only while clients are throttled, and is not starved. */
 static void a_bulk_load_yields_to_clients_and_completes(void **state) {
     (void)state;
     static struct cluster c;
@@ -143,11 +143,8 @@ static void a_bulk_load_yields_to_clients_and_completes(void **state) {
     for (int i = 0; i < 10; i++)
         refused += send_fill_batch(&c, leader, (i + 1) * FILL_ITEMS);
     assert_int_equal(refused, 0);
-    assert_string_equal(cluster_get(&c, FILL_ITEMS),
-                        "first"); /* a client request, which a burst of bulk writes would delay */
-    refused = send_fill_batch(&c, leader, FILL_ITEMS);
-    assert_true(refused > 10 && refused < 100);
-    refused = 0;
+    assert_string_equal(cluster_get(&c, FILL_ITEMS), "first");
+    assert_int_equal(send_fill_batch(&c, leader, FILL_ITEMS), 0);
     (void)write_under_delay(&c, leader, 200, 5000);
     assert_true(store_room(c.nodes[leader].store).share < 300);
     uint64_t began_ns = tc_clock_mono_ns(c.nodes[leader].env.clock);
