@@ -133,6 +133,7 @@ static void the_checksum_is_paged_and_comes_from_the_leader(void **state) {
         assert_int_equal(fill_item(c, json, &sent), TC_OK);
     }
     struct store *leader = c->nodes[index_leader(c, GID)].store;
+    leader->reading.excused_reads += store_reads(leader).blocking;
     leader->options.readers = 1;
     leader->options.slice_bytes = 1000; /* a page ends with its slice */
     assert_true(read_sum(c, &stored) > 1);
