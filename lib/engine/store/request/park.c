@@ -296,9 +296,14 @@ bool store__request_is_overdue(const struct store *s) {
 }
 
 bool store__request_should_yield(struct store *s) {
-    struct store_parked *p = s->request.running;
+    const struct store_parked *p = s->request.running;
     if (p->used_ns >= (uint64_t)LONG_WORK_MS * STORE_MS_NS && has_waited(s, p, LONG_WAIT_MS))
         return false;
+    return store__request_slice_is_over(s);
+}
+
+bool store__request_slice_is_over(struct store *s) {
+    struct store_parked *p = s->request.running;
     if (p->repeated_ns == 0)
         p->repeated_ns = store__work_ns(s);
     return store__slice_is_over(s, 2 * p->repeated_ns);

@@ -66,6 +66,8 @@ static inline bool store__request_is_resumed(const struct store *s) {
 bool store__request_is_overdue(const struct store *s);
 /* Return true if a handler whose next run repeats some work has used its slice. The slice grows
  * with the work before the first call, so that repeating that work at most doubles the cost. */
+bool store__request_slice_is_over(struct store *s);
+/* The same, but false for a request that has worked long and would otherwise expire. */
 bool store__request_should_yield(struct store *s);
 /* Run the handler again in a later turn. Requires store__request_may_park. */
 void store__request_yield(struct store *s);

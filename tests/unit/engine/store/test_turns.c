@@ -5,6 +5,7 @@
 #include "core/expr/expr.h"
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/request/condition.h"
 #include "engine/store/schedule/turns.h"
 
 #include <stdio.h>
@@ -103,6 +104,40 @@ static void queued_requests_expire_without_running(void **state) {
     c->clock.now_ns += (uint64_t)STORE_PARKED_MS_MAX * STORE_MS_NS;
     assert_flood_ends(c, first, TC_EBUSY);
     assert_string_equal(cluster_get(c, 1), "one");
+}
+
+static int late_runs;
+
+/* Works for a second in its second run, and evaluates two items in its third. */
+static void evaluate_late(struct store *s, uint64_t token, void *state) {
+    struct cluster *c = state;
+    if (++late_runs == 2)
+        c->clock.now_ns += UINT64_C(1000) * STORE_MS_NS;
+    if (late_runs < 3) {
+        store__request_yield(s);
+        return;
+    }
+    const uint8_t bytes[] = {1, 1, 'a', ITEM_NULL};
+    const struct tc_slice item = tc_slice(bytes, sizeof bytes);
+    const struct tc_slice program = tc_buf_slice(&long_condition);
+    struct tc_buf progress = {0};
+    assert_int_equal(store__condition_continue(s, program, item, &progress), TC_OK);
+    tc_buf_clear(&progress);
+    assert_int_equal(store__condition_continue(s, program, item, &progress), TC_EPENDING);
+    tc_buf_deinit(&progress);
+    store__reply(s, token, TC_OK, NULL);
+}
+
+static void reset_late_runs(void *state) {
+    (void)state;
+    late_runs = 0;
+}
+
+static void a_late_request_keeps_the_thread_for_one_item_only(void **state) {
+    struct cluster *c = *state;
+    const struct store_continuation work = {evaluate_late, NULL, reset_late_runs, c};
+    store__request_run_take(store, GID, ++c->next_token, work);
+    assert_int_equal(cluster_wait(c, c->next_token)->err, TC_OK);
 }
 
 static void deleting_a_replica_answers_its_queued_requests(void **state) {
@@ -278,6 +313,7 @@ int turn_tests(void) {
     const struct CMUnitTest tests[] = {
         TEST(reads_of_another_table_pass_a_flood),
         TEST(queued_requests_expire_without_running),
+        TEST(a_late_request_keeps_the_thread_for_one_item_only),
         TEST(deleting_a_replica_answers_its_queued_requests),
         TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
         TEST(a_paused_condition_sees_a_change_of_the_item),
