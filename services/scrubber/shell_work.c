@@ -373,7 +373,7 @@ tc_err work_init(struct work *w, const struct run_config *config) {
                                 .fs = &w->fs.fs,
                                 .dir = config->dir,
                                 .store = w->store,
-                                .tails = w->store ? archive_tails_new(w->store) : NULL,
+                                .tails = w->store ? archive_tails_new_reader(w->store) : NULL,
                                 .verified = w->verified,
                                 .apply_wait_ms = (uint32_t)o->apply_wait_ms,
                                 .archive_wait_ms = (uint32_t)o->archive_wait_ms,

@@ -113,7 +113,7 @@ tc_err shell_load_manifest(void *user, uint64_t group_id, struct archive_manifes
     tc_err err = TC_EUNAVAILABLE;
     if (a->store || daemon_archive_open(a->access, &a->store) == TC_OK) {
         if (a->tails == NULL)
-            a->tails = archive_tails_new(a->store);
+            a->tails = archive_tails_new_reader(a->store);
         err = archive_log_load(a->store, a->tails, group_id, ret_manifest);
         *ret_doubtful = a->tails->damaged != 0;
     }

@@ -9,12 +9,19 @@
 enum {
     NS_PER_MS = 1000000,
     OBSOLETE_MAX = 512, /* bundles below the floor whose entries a reader may hold */
+    DROP_FROM_BYTES = ARCHIVE_TAIL_BYTES / 2 * 3,
 };
 
 struct archive_tails *archive_tails_new(struct objstore *store) {
     struct archive_tails *t = tc_calloc(1, sizeof *t);
     t->store = store;
     tc_list_init(&t->oldest_first);
+    return t;
+}
+
+struct archive_tails *archive_tails_new_reader(struct objstore *store) {
+    struct archive_tails *t = archive_tails_new(store);
+    t->drops = true;
     return t;
 }
 
@@ -148,7 +155,8 @@ static void begin_tail(struct archive_tails *t, struct archive_tail *tail,
     tc_list_remove(&tail->link);
     tc_list_push_back(&t->oldest_first, &tail->link);
     tc_buf_clear(&tail->entries);
-    tail->since = number;
+    tail->since = tail->until = number;
+    tail->dropped = 0;
     tail->apart = false;
     tail->run = (struct archive_segment){
         .group_id = p->group_id, .first = p->first, .chain_before = p->chain_before};
@@ -161,6 +169,19 @@ static void salvage_entries(struct archive_tail *tail) {
     tc_list_init(&kept->link);
     tail->entries = (struct tc_buf){0};
     tail->before_damage = kept;
+}
+
+/* Keep at most the last ARCHIVE_TAIL_BYTES. The tail may be empty until the next piece is added. */
+static void drop_first_entries(struct archive_tail *tail) {
+    struct tc_slice rest = tc_buf_slice(&tail->entries);
+    struct archive_entry e;
+    while (rest.len > ARCHIVE_TAIL_BYTES && archive_entry_next(&rest, &e)) {
+        tail->run.first = e.index + 1;
+        tail->run.chain_before = e.chain;
+        tail->dropped++;
+    }
+    memmove(tail->entries.data, rest.data, rest.len);
+    tail->entries.len = rest.len;
 }
 
 static void apply_piece(struct archive_tails *t, const struct archive_segment *p, uint64_t number) {
@@ -183,9 +204,22 @@ static void apply_piece(struct archive_tails *t, const struct archive_segment *p
         begin_tail(t, tail, p, number);
     } else if (!archive_tail_chain_at(tail, p->last, &chain) || chain != p->chain_after) {
         tail->entries.len -= entries_after(tail, p->first - 1, &chain).len;
+        if (t->drops && tail->entries.len > DROP_FROM_BYTES)
+            drop_first_entries(tail);
         append_piece(tail, p);
     }
+    tail->until = number;
     t->bytes += tail->entries.len;
+}
+
+static void forget_tails_below(struct archive_tails *t, uint64_t floor) {
+    const struct archive_tail *next = archive_tails_next_oldest(t, NULL);
+    while (next != NULL && next->since < floor) {
+        const struct archive_tail *tail = next;
+        next = archive_tails_next_oldest(t, tail);
+        if (tail->until < floor)
+            archive_tails_forget(t, tail->run.group_id);
+    }
 }
 
 void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b) {
@@ -193,6 +227,8 @@ void archive_tails_apply(struct archive_tails *t, const struct archive_bundle *b
     struct archive_segment piece;
     while (archive_piece_next(&rest, &piece))
         apply_piece(t, &piece, b->number);
+    if (t->drops && b->floor > t->floor)
+        forget_tails_below(t, b->floor);
     t->number = b->number;
     t->floor = b->floor;
     if (t->damaged < t->floor)
@@ -237,7 +273,7 @@ bool archive_tail_join(const struct archive_tail *tail, struct archive_manifest 
                                       .last_ms = tail->run.last_ms,
                                       .bytes = entries.len};
     note_ballots(&ref, entries);
-    if (tail->run.first <= last)
+    if (tail->run.first - tail->dropped <= last)
         note_times(&ref, entries);
     if (archive_manifest_add_segment(m, &ref) != TC_OK)
         return false;
@@ -329,6 +365,21 @@ tc_err archive_log_load_known(const struct archive_tails *t, uint64_t group_id,
     return TC_OK;
 }
 
+/* This happens if the manifest is stale, or if an older archiver has let the tail grow. */
+static bool needs_dropped_entries(const struct archive_tails *t, const struct archive_manifest *m) {
+    const struct archive_tail *tail = archive_tails_find(t, m->group_id);
+    uint64_t chain = 0, next = archive_manifest_last(m, &chain) + 1;
+    return tail != NULL && next < tail->run.first && next >= tail->run.first - tail->dropped;
+}
+
+static tc_err read_whole_tails(struct archive_tails *t) {
+    archive_tails_clear(t);
+    t->drops = false;
+    tc_err err = archive_tails_refresh(t);
+    t->drops = true;
+    return err;
+}
+
 tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t group_id,
                         struct archive_manifest *ret_manifest) {
     bool restored = false;
@@ -339,5 +390,10 @@ tc_err archive_log_load(struct objstore *o, struct archive_tails *t, uint64_t gr
         archive_tails_clear(t);
     TC_TRY(archive_tails_refresh(t));
     TC_TRY(drop_obsolete_entries(t));
+    TC_TRY(archive_log_load_known(t, group_id, ret_manifest));
+    if (!needs_dropped_entries(t, ret_manifest))
+        return TC_OK;
+    archive_manifest_deinit(ret_manifest);
+    TC_TRY(read_whole_tails(t));
     return archive_log_load_known(t, group_id, ret_manifest);
 }

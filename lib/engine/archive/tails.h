@@ -23,11 +23,17 @@
 #include "engine/archive/manifest.h"
 #include "engine/archive/timeline.h"
 
+enum {
+    ARCHIVE_TAIL_BYTES = 2 << 20, /* an archiver stores a tail of this size as a segment */
+};
+
 struct archive_tail {
     struct archive_segment run; /* run.entries is a view of `entries` */
     struct tc_buf entries;
     uint64_t last_ballot;
     uint64_t since;      /* the oldest bundle that contains part of the tail */
+    uint64_t until;      /* the newest such bundle */
+    uint64_t dropped;    /* the number of entries before run.first that a reader has dropped */
     struct tc_list link; /* in archive_tails.oldest_first */
     bool apart;          /* set by the archiver if the tail does not continue the manifest */
     struct archive_tail *before_damage; /* see archive_tails.salvages; may be NULL */
@@ -45,6 +51,7 @@ struct archive_tails {
     /* Keep a tail that is replaced after a damaged bundle, and load it if its replacement does not
      * continue the manifest. An archiver knows such entries only once they are in a segment. */
     bool salvages;
+    bool drops; /* see archive_tails_new_reader */
     /* Called for each piece of a bundle that another process has stored. May be NULL. */
     void (*touched)(void *user, uint64_t group_id);
     /* Called if obsolete bundles stay unread; they may have had any group. May be NULL. */
@@ -54,6 +61,10 @@ struct archive_tails {
 
 /* Create an empty set of tails. `store` is borrowed and must outlive the result. */
 struct archive_tails *archive_tails_new(struct objstore *store);
+/* The same, for a process that keeps reading logs with archive_log_load. Bundles do not tell when
+ * entries move into segments, so this set keeps only the end of a long tail, and no tail that ends
+ * below the floor. If a log needs dropped entries, archive_log_load reads the bundles again. */
+struct archive_tails *archive_tails_new_reader(struct objstore *store);
 /* NULL is a no-op. */
 void archive_tails_free(struct archive_tails *t);
 

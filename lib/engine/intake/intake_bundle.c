@@ -64,7 +64,7 @@ bool intake__should_bundle(struct intake *in, const struct intake_group *g,
     const struct archive_tail *tail = archive_tails_find(in->tails, g->group_id);
     return o->format_level >= FORMAT_LEVEL_BUNDLES && o->forced_index == 0 &&
            o->segment.entries.len <= INTAKE_RUN_BYTES_MAX &&
-           (tail == NULL || tail->entries.len < INTAKE_COMPACT_BYTES) && has_no_gap(in, g) &&
+           (tail == NULL || tail->entries.len < ARCHIVE_TAIL_BYTES) && has_no_gap(in, g) &&
            supports_if_absent(in);
 }
 

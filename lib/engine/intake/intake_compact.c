@@ -33,7 +33,7 @@ static bool is_old(const struct intake *in, const struct archive_tail *tail) {
  * them are due. */
 static bool is_due(const struct intake *in, const struct archive_tail *tail, uint64_t now_ms) {
     return !tail->apart &&
-           (in->tails->bytes > in->hold_bytes || tail->entries.len >= INTAKE_COMPACT_BYTES ||
+           (in->tails->bytes > in->hold_bytes || tail->entries.len >= ARCHIVE_TAIL_BYTES ||
             (is_old(in, tail) && tail->run.last_ms + IDLE_MS < now_ms));
 }
 

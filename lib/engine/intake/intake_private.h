@@ -9,8 +9,7 @@
 #include "engine/intake/intake.h"
 
 enum {
-    INTAKE_LIVE_MAX = 512,          /* approximate limit on bundles that are still needed */
-    INTAKE_COMPACT_BYTES = 2 << 20, /* a tail of this size becomes a segment */
+    INTAKE_LIVE_MAX = 512, /* approximate limit on bundles that are still needed */
 };
 
 struct intake_replica {

@@ -208,7 +208,7 @@ static tc_err open_worker(struct jobs *j, size_t number) {
                                 .fs = &j->fs.fs,
                                 .dir = j->dir,
                                 .store = j->store,
-                                .tails = j->store ? archive_tails_new(j->store) : NULL,
+                                .tails = j->store ? archive_tails_new_reader(j->store) : NULL,
                                 .apply_wait_ms = wait_limit_ms(j, o->apply_wait_ms),
                                 .archive_wait_ms = wait_limit_ms(j, o->archive_wait_ms),
                                 /* The pause after each object lets a long read notice a shutdown or

@@ -286,6 +286,9 @@ int main(void) {
         cmocka_unit_test(test_election_guard_survives_deleted_bundles),
         cmocka_unit_test(test_compacts_after_another_archiver),
         cmocka_unit_test(test_reader_drops_obsolete_entries),
+        cmocka_unit_test(test_reader_keeps_the_end_of_a_long_tail),
+        cmocka_unit_test(test_reader_rereads_dropped_entries),
+        cmocka_unit_test(test_reader_forgets_ended_groups),
     };
     if (getenv("TERCET_BUNDLE_GROUPS")) /* see test_requests.c */
         cmocka_set_test_filter("test_requests");

@@ -82,6 +82,11 @@ void test_forks(void **state);
 void test_fork_of_a_trimmed_log(void **state);
 void test_search_for_the_fork_point(void **state);
 
+/* test_reader.c */
+void test_reader_keeps_the_end_of_a_long_tail(void **state);
+void test_reader_rereads_dropped_entries(void **state);
+void test_reader_forgets_ended_groups(void **state);
+
 /* test_sharing.c */
 void test_overtaken_bundle_is_kept(void **state);
 void test_archivers_take_turns(void **state);
