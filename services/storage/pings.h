@@ -10,7 +10,7 @@ enum {
     PINGS_MS_MIN = 1000,
     /* The number of intervals without a message after which each end closes the stream. */
     PINGS_CLIENT_TIMEOUT = 3,
-    PINGS_SERVER_TIMEOUT = 5,
+    PINGS_SERVER_TIMEOUT = 7, /* a healthy background stream (rpc/peer.h) can be silent for 5 s */
 };
 
 static inline uint32_t pings_interval_ms(const struct storage_options *o) {
