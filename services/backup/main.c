@@ -1,5 +1,6 @@
 #include "backup/options.h"
 #include "backup/shell_metrics.h"
+#include "daemon/allocator/allocator.h"
 #include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
@@ -122,6 +123,7 @@ int main(int argc, char **argv) {
         .user = &b,
     };
     int code = 0;
+    daemon_allocator_setup();
     if (!daemon_setup(&b.daemon, &spec, argc, argv, &code))
         return code;
     code = run_backup_daemon(&b);

@@ -1,1 +1,1 @@
-tc_daemon(tercet-scrubber LINK core_json availability_archive jobs_runner restore_history restore_points scrub_run scrub_schedule core_membership scrubber_retention schema env_posix catalog daemon daemon_archive daemon_root_key daemon_rpc rpc proto base)
+tc_daemon(tercet-scrubber LINK core_json availability_archive jobs_runner restore_history restore_points scrub_run scrub_schedule core_membership scrubber_retention schema env_posix catalog daemon daemon_allocator daemon_archive daemon_root_key daemon_rpc rpc proto base)

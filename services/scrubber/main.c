@@ -1,3 +1,4 @@
+#include "daemon/allocator/allocator.h"
 #include "daemon/archive/archive.h"
 #include "daemon/daemon.h"
 #include "daemon/process/directory_lock.h"
@@ -146,6 +147,7 @@ int main(int argc, char **argv) {
         .user = &s,
     };
     int code = 0;
+    daemon_allocator_setup();
     if (!daemon_setup(&s.daemon, &spec, argc, argv, &code))
         return code;
     code = run_scrubber(&s);

@@ -1,5 +1,1 @@
-tc_daemon(tercet-storage LINK daemon daemon_rpc daemon_root_key rpc route tracing engine_store core_failover env_posix proto base)
-if(NOT TERCET_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
-    target_link_libraries(tercet-storage PRIVATE jemalloc)
-    set_source_files_properties(allocator.c PROPERTIES COMPILE_DEFINITIONS TC_JEMALLOC)
-endif()
+tc_daemon(tercet-storage LINK daemon daemon_allocator daemon_rpc daemon_root_key rpc route tracing engine_store core_failover env_posix proto base)

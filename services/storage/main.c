@@ -2,7 +2,8 @@
 #include "pings.h"
 #include "shell.h"
 
-#include "allocator.h"
+#include "daemon/allocator/allocator.h"
+#include "daemon/process/heap.h"
 #include "daemon/root_key/root_key.h"
 #include "daemon/rpc/daemon_rpc.h"
 
@@ -233,7 +234,8 @@ int main(int argc, char **argv) {
         .user = &st,
     };
     int code = 0;
-    allocator_setup();
+    daemon_allocator_setup();
+    daemon_heap_reuse_large_buffers(); /* for builds without jemalloc */
     if (!daemon_setup(&st.daemon, &spec, argc, argv, &code))
         return code;
     tc_err err = start_storage(&st);

@@ -1,0 +1,5 @@
+if(TERCET_SANITIZE OR CMAKE_CROSSCOMPILING)
+    tc_library(daemon_allocator)
+else()
+    tc_library(daemon_allocator LINK jemalloc DEFS TC_JEMALLOC)
+endif()
