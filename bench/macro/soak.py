@@ -6,7 +6,8 @@ transactions and PartiQL, and put items that expire. In each cycle, the table is
 backup and to a point in time. Another table is created, indexed and deleted. A table under load is split and merged: the orders in the
 first two cycles, and then the expiring items. Caches are small and retention is short, so that both fill early.
 
-The time after the warm-up is divided into thirds. A series is flat if its median in the last third exceeds that in the first by at most:
+Each cycle yields one point of each series: a percentile of its latencies, or the mean of its samples. The time after the warm-up is divided into
+thirds. A series is flat if its median in the last third exceeds that in the first by at most:
 
   p50 of each operation     50 % plus 0.5 ms       memory of each daemon        10 % plus 4 MiB
   p99 of each operation     100 % plus 5 ms        open files of each daemon    10 % plus 4

@@ -1,6 +1,7 @@
 """Judge and plot the samples of soak.py."""
 import collections
 import dataclasses
+import itertools
 import math
 import pathlib
 import statistics
@@ -28,21 +29,31 @@ def gauges(samples: list[Json], field: str) -> Series:
     return series
 
 
+def cycles_of(samples: list[Json]) -> list[list[Json]]:
+    return [list(cycle) for _, cycle in itertools.groupby(samples, lambda sample: sample["cycle"])]
+
+
+def means(samples: list[Json], field: str) -> Series:
+    """Return one point for each cycle of administrative tasks, because the tasks make the values rise and fall within a cycle."""
+    series = collections.defaultdict(list)
+    for cycle in cycles_of(samples):
+        for name, points in gauges(cycle, field).items():
+            series[name].append((points[-1][0], statistics.fmean(value for _, value in points)))
+    return series
+
+
 def latencies(samples: list[Json], percent: int) -> Series:
     """Return one point for each cycle of administrative tasks."""
-    cycles = collections.defaultdict(list)
-    for sample in samples:
-        cycles[sample["cycle"]].append(sample)
-    return {name: [(cycle[-1]["seconds"] / 60, percentile(values, percent)) for cycle in cycles.values()
+    return {name: [(cycle[-1]["seconds"] / 60, percentile(values, percent)) for cycle in cycles_of(samples)
                    if (values := [ms for sample in cycle for ms in sample["ms"].get(name, [])])] for name in REQUESTS}
 
 
 def panels_of(samples: list[Json]) -> list[Panel]:
     return [Panel("Latency, p50 (ms)", 0.5, 0.5, latencies(samples, 50)), Panel("Latency, p99 (ms)", 1, 5, latencies(samples, 99)),
-            Panel("Resident memory of each daemon (MiB)", 0.1, 4, gauges(samples, "memory_mib")),
-            Panel("Open files of each daemon", 0.1, 4, gauges(samples, "files")),
-            Panel("Stores: bytes on disk per live byte", 0.15, 0, gauges(samples, "stores")),
-            Panel("Archive: bytes per live byte", 0.15, 0, gauges(samples, "archive"))]
+            Panel("Resident memory of each daemon (MiB)", 0.1, 4, means(samples, "memory_mib")),
+            Panel("Open files of each daemon", 0.1, 4, means(samples, "files")),
+            Panel("Stores: bytes on disk per live byte", 0.15, 0, means(samples, "stores")),
+            Panel("Archive: bytes per live byte", 0.15, 0, means(samples, "archive"))]
 
 
 def judge(panel: Panel, warm_up: float, end: float) -> bool:
