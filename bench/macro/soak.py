@@ -42,7 +42,7 @@ from streams import PORT
 from streams_cluster import running_cluster
 
 SAMPLES_PER_CYCLE = 12
-SIZES = {"CACHE": "16M", "WAL_CACHE": "4M", "WAL_SEGMENT": "16M", "BUNDLE_HOLD": "4M", "SNAPSHOT": "64K"}  # storage raises its cache to 64M
+SIZES = {"CACHE": "8M", "WAL_CACHE": "4M", "WAL_SEGMENT": "16M", "BUNDLE_HOLD": "4M", "SNAPSHOT": "64K"}  # storage raises its cache to 64M
 # Durations, in cycles.
 PERIODS = {"SHARD_AGE": 0.5, "RETENTION": 0.5, "CHECK_INTERVAL": 0.125, "ARCHIVE_RETENTION": 0.5, "TRIM_DELAY": 0.5, "DELETED_RETENTION": 0.5,
            "QUICK_INTERVAL": 0.5, "DEEP_INTERVAL": 0.5, "IDLE_INTERVAL": 1, "VERIFY_INTERVAL": 2, "CHECKPOINT_INTERVAL": 0.25, "COUNT_INTERVAL": 0.125}
