@@ -17,7 +17,7 @@ static tc_err find_in_layer(struct lsm *t, const struct lsm_layer *l, struct tc_
 }
 
 static tc_err find_entry(struct lsm *t, struct tc_slice key, struct lsm_entry *ret_entry) {
-    const struct memtable_node *n = memtable_get(t->active, key);
+    const struct memtable_node *n = memtable_locate(t->active, key);
     if (n == NULL)
         n = memtable_get(t->frozen, key);
     if (n) {

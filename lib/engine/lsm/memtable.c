@@ -2,6 +2,7 @@
 
 #include "base/arena.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 
 #include <stdlib.h>
 
@@ -51,6 +52,11 @@ struct memtable {
     struct block *root;
     uint32_t height;
     struct memtable_node *start; /* has no key, and precedes all other nodes */
+
+    /* The last search of memtable_locate. Its key is empty if the table has changed since. */
+    struct tc_buf located_key;
+    struct step path[HEIGHT_MAX];
+    struct memtable_node *located;
 };
 
 static void *allocate(struct tc_arena *a, size_t bytes) {
@@ -107,6 +113,7 @@ void memtable_free(struct memtable *m) {
         return;
     tc_arena_deinit(&m->nodes);
     tc_arena_deinit(&m->values);
+    tc_buf_deinit(&m->located_key);
     free(m);
 }
 
@@ -135,8 +142,8 @@ static uint32_t search_block(const struct block *b, struct tc_slice key, bool *e
     for (uint32_t left = b->count; left > 1; left -= left / 2) /* has no unpredictable branch */
         high = b->heads[high + left / 2] <= head ? high + left / 2 : high;
     uint32_t low = high;
-    while (low > 0 && b->heads[low] == head)
-        low--;
+    for (; low > 0 && b->heads[low] == head; low--)
+        __builtin_prefetch(b->nodes[low]->key); /* so that the cache misses below overlap */
     while (low < high) {
         const uint32_t middle = (low + high + 1) / 2;
         const int order = tc_slice_cmp(key_at(b, middle), key);
@@ -186,6 +193,16 @@ static struct memtable_node *node_before(const struct step *path) {
 const struct memtable_node *memtable_get(const struct memtable *m, struct tc_slice key) {
     struct step path[HEIGHT_MAX];
     return m && search(m, key, path) ? node_at(path) : NULL;
+}
+
+const struct memtable_node *memtable_locate(struct memtable *m, struct tc_slice key) {
+    if (m == NULL)
+        return NULL;
+    if (key.len == 0 || !tc_slice_eq(key, tc_buf_slice(&m->located_key))) {
+        m->located = search(m, key, m->path) ? node_at(m->path) : NULL;
+        tc_buf_set(&m->located_key, key);
+    }
+    return m->located;
 }
 
 const struct memtable_node *memtable_seek(const struct memtable *m, enum btree_seek how,
@@ -287,17 +304,19 @@ static void remove_node(const struct step *path) {
 }
 
 void memtable_set(struct memtable *m, struct tc_slice key, const struct lsm_entry *e) {
-    struct step path[HEIGHT_MAX];
-    struct memtable_node *n = search(m, key, path) ? node_at(path) : NULL;
+    TC_ASSERT(m != NULL);
+    (void)memtable_locate(m, key);
+    struct memtable_node *n = m->located;
+    tc_buf_clear(&m->located_key);
     if (e->deleted && !(n ? n->shadows : e->shadows)) {
         if (n)
-            remove_node(path);
+            remove_node(m->path);
         return;
     }
     if (n == NULL) {
         n = node_new(m, key);
         n->shadows = e->shadows;
-        insert_node(m, path, n);
+        insert_node(m, m->path, n);
     }
     if (e->value.len > n->value_cap) {
         n->value = allocate(&m->values, e->value.len);

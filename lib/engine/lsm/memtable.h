@@ -19,6 +19,10 @@ size_t memtable_bytes(const struct memtable *m);
  * deletion that shadows nothing removes the key instead. The key and the value are copied. */
 void memtable_set(struct memtable *m, struct tc_slice key, const struct lsm_entry *e);
 
+/* Like memtable_get, but a memtable_set of the same key that follows need not search again. For
+ * threads, this counts as a change. */
+const struct memtable_node *memtable_locate(struct memtable *m, struct tc_slice key);
+
 /* These return NULL if there is no such node. */
 const struct memtable_node *memtable_get(const struct memtable *m, struct tc_slice key);
 const struct memtable_node *memtable_seek(const struct memtable *m, enum btree_seek how,
