@@ -1,5 +1,7 @@
 #include "engine/store/index/expire.h"
 
+#include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "core/index/index_aux.h"
 #include "engine/store/cluster/clock.h"
@@ -7,6 +9,7 @@
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/group/replication.h"
 #include "engine/store/index/rows.h"
+#include "engine/store/replica/aux.h"
 #include "engine/store/replica/overlay.h"
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/reading.h"
@@ -18,13 +21,50 @@
 #include "engine/store/schedule/turns.h"
 #include "engine/store/txn/txn.h"
 
-/* ---- one row */
+enum {
+    TOMBSTONE_BATCH = 128,
+    TOMBSTONES_PENDING_MAX = 8 * TOMBSTONE_BATCH,
+    /* A group drops tombstones at a rate that would clear them this often per retention period. */
+    TOMBSTONE_TURNOVER = 4,
+    ROWS_PER_S_MIN = 2500,
+    CATCH_UP_MS = 200,      /* several batches may become due between two upkeeps */
+    ROWS_PER_TOMBSTONE = 2, /* with its expiry row */
+    DELETIONS_MAX = ROWS_PER_TOMBSTONE * TOMBSTONE_BATCH,
+};
+
+_Static_assert((size_t)DELETIONS_MAX <= ENTRY_MUTATIONS_MAX &&
+                   BTREE_KEY_BYTES_MAX * DELETIONS_MAX <= PAXOS_BODY_BYTES_MAX / 4 * 3,
+               "a batch of deletions and its framing fit in one entry");
+
+/* ---- deleting many rows with one entry */
+
+struct deletions {
+    struct tc_buf keys;
+    size_t ends[DELETIONS_MAX];
+    size_t count;
+};
+
+static void add_deletion(struct deletions *d, struct tc_slice key) {
+    TC_ASSERT(d->count < DELETIONS_MAX);
+    tc_buf_append_slice(&d->keys, key);
+    d->ends[d->count++] = d->keys.len;
+}
 
 static tc_err propose_deletes(struct replica *r, const struct entry_mutation *m, size_t count,
                               uint64_t hlc_ns) {
     uint64_t index = 0;
     return store__leader_write(r, m, count, hlc_ns, /* if_room= */ false, &index);
 }
+
+static tc_err delete_rows(struct replica *r, const struct deletions *d) {
+    struct entry_mutation m[DELETIONS_MAX];
+    for (size_t i = 0, at = 0; i < d->count; at = d->ends[i++])
+        m[i] = (struct entry_mutation){.op = ENTRY_DELETE,
+                                       .key = tc_slice(d->keys.data + at, d->ends[i] - at)};
+    return d->count > 0 ? propose_deletes(r, m, d->count, store__hybrid_time_next(r)) : TC_OK;
+}
+
+/* ---- one row */
 
 /* Delete the item and all its derived rows, including the expiry row. */
 static tc_err delete_item(struct replica *r, struct store_derivation *d, struct store_versioning *v,
@@ -55,7 +95,8 @@ static tc_err delete_item(struct replica *r, struct store_derivation *d, struct 
 
 /* Drop an old tombstone and its expiry row. If the index row has changed since, only the expiry
  * row is dropped. */
-static tc_err drop_tombstone(struct replica *r, struct tc_slice row_key, struct tc_slice key) {
+static tc_err drop_tombstone(struct replica *r, struct tc_slice row_key, struct tc_slice key,
+                             struct deletions *d) {
     struct tc_slice row = TC_SLICE_EMPTY, value = TC_SLICE_EMPTY;
     uint64_t gone = 0, version = 0, pending = 0;
     TC_TRY(store__read_latest(r, row_key, &value, &pending));
@@ -63,9 +104,10 @@ static tc_err drop_tombstone(struct replica *r, struct tc_slice row_key, struct 
     TC_TRY(store__read_latest(r, key, &row, &pending));
     bool same = known && row.len > 0 && index_version_is_tombstone(row) &&
                 index_version_take(row, &version) && version == gone;
-    struct entry_mutation m[2] = {{.op = ENTRY_DELETE, .key = row_key},
-                                  {.op = ENTRY_DELETE, .key = key}};
-    return propose_deletes(r, m, same ? 2 : 1, store__hybrid_time_next(r));
+    add_deletion(d, row_key);
+    if (same)
+        add_deletion(d, key);
+    return TC_OK;
 }
 
 /* With `keeps`, return TC_EEND instead of deleting the item. */
@@ -105,11 +147,33 @@ struct batch {
     uint64_t limit_s; /* later rows are not due; in a global table, it lags behind now_s */
     uint64_t next_s;  /* time of the first row that is not due; UINT64_MAX: none */
     size_t looked;
-    bool more; /* rows remain, or their deletion is pending */
-    bool proposed;
-    bool gone;  /* drop tombstones instead of items */
-    bool keeps; /* end at the first expired item, and keep it */
+    size_t pending; /* tombstones of earlier batches, which do not count as looked at */
+    bool more;      /* rows remain, or their deletion is pending */
+    bool progressed;
+    struct deletions *tombstones; /* NULL: expire items */
+    bool keeps;                   /* end at the first expired item, and keep it */
 };
+
+static tc_err visit_tombstone(struct batch *b, struct tc_slice row_key, struct tc_slice key) {
+    if (store_overlay_deletes(&b->r->data.overlay, row_key))
+        return ++b->pending < TOMBSTONES_PENDING_MAX ? TC_OK : TC_EEND;
+    if (b->looked++ == TOMBSTONE_BATCH)
+        return TC_EEND;
+    TC_TRY(drop_tombstone(b->r, row_key, key, b->tombstones));
+    b->progressed = true;
+    return TC_OK;
+}
+
+static tc_err visit_item(struct batch *b, struct tc_slice row_key, struct tc_slice key,
+                         uint64_t seconds) {
+    if (b->looked++ == STORE_EXPIRE_BATCH)
+        return TC_EEND;
+    if (store_overlay_deletes(&b->r->data.overlay, row_key))
+        return TC_OK; /* its deletion is already pending */
+    tc_err err = expire_item(b->r, row_key, key, seconds, b->keeps);
+    b->progressed = b->progressed || store_overlay_deletes(&b->r->data.overlay, row_key);
+    return err;
+}
 
 /* Process the row under the cursor. Returns TC_EEND at the end of the batch. */
 static tc_err expire_row(struct batch *b, const struct lsm_cursor *c) {
@@ -124,13 +188,8 @@ static tc_err expire_row(struct batch *b, const struct lsm_cursor *c) {
         return TC_EEND;
     }
     b->more = true;
-    if (b->looked++ == STORE_EXPIRE_BATCH)
-        return TC_EEND;
-    if (store_overlay_deletes(&b->r->data.overlay, row_key))
-        return TC_OK; /* its deletion is already pending */
-    tc_err err = b->gone ? drop_tombstone(b->r, row_key, key)
-                         : expire_item(b->r, row_key, key, seconds, b->keeps);
-    b->proposed = b->proposed || store_overlay_deletes(&b->r->data.overlay, row_key);
+    tc_err err =
+        b->tombstones ? visit_tombstone(b, row_key, key) : visit_item(b, row_key, key, seconds);
     return err == TC_EPENDING ? TC_OK : err; /* go on, so that the reads run side by side */
 }
 
@@ -156,7 +215,7 @@ static tc_err expire_batch(struct batch *b) {
         return TC_EPENDING;
     struct store_attempt attempt = store__task_begin(b->r, STORE_TASK_EXPIRE);
     tc_err err = visit_rows(b);
-    if (b->proposed)
+    if (b->progressed)
         store__task_progress(&attempt);
     (void)store__task_end(&attempt);
     return err;
@@ -173,9 +232,7 @@ tc_err store__expire_find_due(struct replica *r, bool *ret_due) {
 /* ---- deleting expiry rows after TTL was disabled */
 
 struct sweep {
-    struct tc_buf keys;
-    size_t ends[STORE_EXPIRE_BATCH];
-    size_t count;
+    struct deletions rows;
     bool more; /* rows remain, or their deletion is pending */
 };
 
@@ -188,12 +245,10 @@ static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
     tc_err err = lsm_cursor_seek(&c, BTREE_GE, tc_buf_slice(&from));
     while (err == TC_OK && index_key_kind(tc_buf_slice(&c.key)) == INDEX_KIND_EXPIRY) {
         w->more = true;
-        if (w->count == STORE_EXPIRE_BATCH)
+        if (w->rows.count == STORE_EXPIRE_BATCH)
             break;
-        if (!store_overlay_deletes(&r->data.overlay, tc_buf_slice(&c.key))) {
-            tc_buf_append_slice(&w->keys, tc_buf_slice(&c.key));
-            w->ends[w->count++] = w->keys.len;
-        }
+        if (!store_overlay_deletes(&r->data.overlay, tc_buf_slice(&c.key)))
+            add_deletion(&w->rows, tc_buf_slice(&c.key));
         err = lsm_cursor_next(&c);
     }
     lsm_cursor_deinit(&c);
@@ -202,17 +257,13 @@ static tc_err collect_expiry_rows(struct replica *r, struct sweep *w) {
 }
 
 static tc_err delete_expiry_rows(struct replica *r, bool *ret_more) {
-    struct entry_mutation m[STORE_EXPIRE_BATCH];
     struct sweep w = {0};
     struct store_attempt attempt = store__task_begin(r, STORE_TASK_EXPIRE);
     tc_err err = collect_expiry_rows(r, &w);
     (void)store__task_end(&attempt);
-    for (size_t i = 0, at = 0; i < w.count; at = w.ends[i++])
-        m[i] = (struct entry_mutation){.op = ENTRY_DELETE,
-                                       .key = tc_slice(w.keys.data + at, w.ends[i] - at)};
-    if (err == TC_OK && w.count > 0)
-        err = propose_deletes(r, m, w.count, store__hybrid_time_next(r));
-    tc_buf_deinit(&w.keys);
+    if (err == TC_OK)
+        err = delete_rows(r, &w.rows);
+    tc_buf_deinit(&w.rows.keys);
     *ret_more = w.more;
     return err;
 }
@@ -275,20 +326,44 @@ static bool may_drop_tombstones(struct replica *r, uint64_t now_ns) {
     return now_ns >= r->index.expire.mark_ns + gone_ns;
 }
 
-static void tick_tombstones(struct replica *r, uint64_t now_ns) {
-    struct batch b = {.r = r, .next_s = UINT64_MAX, .gone = true};
+/* Throttling does not apply: an index at its throughput limit has the most tombstones to drop. */
+static tc_err drop_tombstones(struct batch *b) {
+    TC_TRY(store__admit_room(b->r, /* deletes= */ true));
+    const tc_err err = expire_batch(b);
+    if (err == TC_OK || err == TC_EPENDING)
+        TC_TRY(delete_rows(b->r, b->tombstones));
+    return err;
+}
+
+/* The rate grows with the number of tombstones, so it keeps up with the writes without bursts. */
+static void pace_tombstones(struct replica *r, uint64_t now_ns, size_t deleted_rows) {
+    const uint64_t period_ns = r->store->options.tombstone_ms * STORE_MS_NS / TOMBSTONE_TURNOVER;
+    const uint64_t row_ns =
+        min_u64(period_ns / (r->data.aux.count + 1), STORE_SECOND_NS / ROWS_PER_S_MIN);
+    const uint64_t late_ns =
+        min_u64(now_ns - r->index.expire.retry_ns, (uint64_t)CATCH_UP_MS * STORE_MS_NS);
+    r->index.expire.retry_ns = now_ns - late_ns + deleted_rows * row_ns;
+    store__schedule_touch(r, now_ns);
+}
+
+/* Returns true if it proposed a batch, so that the next one may be due already. */
+static bool tick_tombstones(struct replica *r, uint64_t now_ns) {
+    struct deletions rows = {0};
+    struct batch b = {.r = r, .next_s = UINT64_MAX, .tombstones = &rows};
+    tc_err err = TC_OK;
     /* If the group had no writes when it was marked, there are no tombstones from before. */
-    bool any = r->data.aux.count > 0 && r->index.expire.mark_s > 0;
-    if (any)
+    if (r->data.aux.count > 0 && r->index.expire.mark_s > 0) {
         b.now_s = b.limit_s = r->index.expire.mark_s - 1;
-    tc_err err = any ? store__admit_write(r, /* deletes= */ true) : TC_OK;
-    if (err == TC_OK && any)
-        err = expire_batch(&b);
-    if (err == TC_OK && !b.more) {
-        set_mark(r, now_ns);
-        return;
+        err = drop_tombstones(&b);
     }
-    pause_expiry(r, now_ns, err);
+    tc_buf_deinit(&rows.keys);
+    if (err == TC_OK && !b.more)
+        set_mark(r, now_ns);
+    else if (err == TC_OK || err == TC_EPENDING || err == TC_EBUSY)
+        pace_tombstones(r, now_ns, rows.count);
+    else
+        pause_expiry(r, now_ns, err);
+    return err == TC_OK && b.progressed;
 }
 
 static void tick_items(struct replica *r, uint64_t now_ns) {
@@ -310,8 +385,8 @@ static void run_batches(struct store_turn *turn) {
     const uint64_t now_ns = store__now_ns(r->store);
     if (r->data.schema_reloaded)
         return; /* the next tick starts over */
-    if (may_drop_tombstones(r, now_ns))
-        tick_tombstones(r, now_ns);
+    if (may_drop_tombstones(r, now_ns) && tick_tombstones(r, now_ns))
+        store__chore_queue(r, STORE_CHORE_EXPIRE, run_batches);
     if (may_sweep(r, now_ns))
         tick_sweep(r, now_ns);
     if (may_expire(r, now_ns))
@@ -327,9 +402,16 @@ void store__expire_tick(struct replica *r, uint64_t now_ns) {
         store__chore_queue(r, STORE_CHORE_EXPIRE, run_batches);
 }
 
+void store__expire_resume(struct replica *r) {
+    if (store__aux_is_global(r) && store__group_leads(r))
+        store__chore_queue(r, STORE_CHORE_EXPIRE, run_batches);
+}
+
 void store__expire_applied(struct replica *r, const struct entry_mutation *m) {
     struct tc_slice key;
     uint64_t seconds = 0;
+    if (m->op == ENTRY_DELETE)
+        store__expire_resume(r);
     if (m->op == ENTRY_PUT && index_key_kind(m->key) == INDEX_KIND_EXPIRY &&
         index_expiry_key_decode(m->key, &seconds, &key) == TC_OK &&
         seconds < r->index.expire.next_s)

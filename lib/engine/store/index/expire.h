@@ -14,7 +14,8 @@
  * hybrid time. Dropping tombstones does not depend on a wall clock. The leader records its current
  * hybrid time in whole seconds, waits options.tombstone_ms on the monotonic clock, and then drops
  * the tombstones that are older than the recorded time. If a group becomes idle, the tombstones
- * from its last second of activity therefore remain until the next write.
+ * from its last second of activity therefore remain until the next write. One entry drops a whole
+ * batch of tombstones, and the pauses shrink as their number grows.
  */
 #ifndef TC_ENGINE_STORE_INDEX_EXPIRE_H
 #define TC_ENGINE_STORE_INDEX_EXPIRE_H
@@ -22,7 +23,7 @@
 #include "engine/store/store_private.h"
 
 enum {
-    STORE_EXPIRE_BATCH = 64,         /* rows per batch */
+    STORE_EXPIRE_BATCH = 64,         /* rows per batch, except for tombstones */
     STORE_EXPIRE_PAUSE_MS = 50,      /* between two batches of a group */
     STORE_EXPIRE_REFUSED_MS = 1000,  /* pause after a batch was rejected */
     STORE_EXPIRE_PAST_S = 157680000, /* five years */
@@ -30,6 +31,8 @@ enum {
 
 /* Process one batch if any is due. Cheap otherwise. */
 void store__expire_tick(struct replica *r, uint64_t now_ns);
+/* Continue dropping tombstones without waiting for a tick, for example after a page was read. */
+void store__expire_resume(struct replica *r);
 /* Find out whether items may be due by the clock, although a global table deletes them only below
  * its floor, and in one region. Expiry rows that match no item are deleted on the way, because no
  * other region would do that. Call it in a request handler of the leader.
@@ -40,7 +43,8 @@ static inline void store__expire_reset(struct replica *r) {
     r->index.expire.next_s = 0;
     r->index.expire.mark_ns = 0;
 }
-/* Call after a mutation was applied: a new expiry row may be due before all known ones. */
+/* Call after a mutation was applied: a new expiry row may be due before all known ones, and a
+ * deletion makes room for the next batch of tombstones. */
 void store__expire_applied(struct replica *r, const struct entry_mutation *m);
 
 #endif

@@ -48,6 +48,8 @@ static void on_task_ready(struct replica *r, enum store_task task) {
         store__period_tick(r);
     else if (task == STORE_TASK_GLOBAL)
         store__global_row_tick(r);
+    else if (task == STORE_TASK_EXPIRE)
+        store__expire_resume(r);
     else if (task == STORE_TASK_TABLES)
         store__tables_push(r, 0);
     else if (task == STORE_TASK_OUTBOX_SEND || task == STORE_TASK_BACKFILL)

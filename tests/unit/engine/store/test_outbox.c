@@ -7,6 +7,7 @@
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/index/rows.h"
+#include "engine/store/request/admit.h"
 #include "engine/store/store_private.h"
 #include "proto/bytes.h"
 
@@ -181,6 +182,54 @@ static void old_tombstones_are_dropped(void **state) {
     assert_int_equal(stored_letter(c), 0);
     const struct replica *r = store__find(c->nodes[0].store, INDEX_GID);
     assert_int_equal(r->data.aux.count, 0);
+}
+
+static uint64_t send_deletions(struct cluster *c, int first) {
+    char keys[STORE_INDEX_ROWS_MAX][24];
+    Tercet__Pb__IndexRow rows[STORE_INDEX_ROWS_MAX], *list[STORE_INDEX_ROWS_MAX];
+    struct tc_buf none = {0};
+    for (int i = 0; i < STORE_INDEX_ROWS_MAX; i++) {
+        snprintf(keys[i], sizeof keys[i], "hash-key\x01%06d", first + i);
+        rows[i] = row_of(keys[i], &none, 0, 7);
+        list[i] = &rows[i];
+    }
+    return send_rows(c, list, STORE_INDEX_ROWS_MAX);
+}
+
+static void tombstones_are_dropped_as_fast_as_they_are_created(void **state) {
+    enum {
+        PER_S = 1000 * STORE_INDEX_ROWS_MAX,
+        TOTAL = 4 * PER_S,
+    };
+    struct cluster *c = *state;
+    create_index(c);
+    struct replica *r = store__find(c->nodes[index_leader(c, INDEX_GID)].store, INDEX_GID);
+    r->store->options.tombstone_ms = 100;
+    for (int sent = 0; sent < TOTAL; sent += STORE_INDEX_ROWS_MAX) {
+        (void)send_deletions(c, sent);
+        cluster_run(c, 1);
+        assert_in_range(r->data.aux.count / 2, 0, 2 * PER_S); /* each has an expiry row */
+    }
+    cluster_run(c, STEP_MS);
+    assert_int_equal(r->store->counters.index_rows_taken, TOTAL);
+    assert_in_range(r->data.applied.index, 0, 2 * TOTAL / STORE_INDEX_ROWS_MAX);
+}
+
+static void a_throttled_index_drops_its_tombstones(void **state) {
+    struct cluster *c = *state;
+    create_index(c);
+    struct replica *r = store__find(c->nodes[index_leader(c, INDEX_GID)].store, INDEX_GID);
+    r->store->options.write_units = 1000;
+    store__admit_init(r);
+    assert_int_equal(write_row(c, 0, 10), TC_OK);
+    cluster_run(c, 1000);
+    assert_int_equal(cluster_wait(c, send_deletions(c, 0))->err, TC_OK); /* advances the time */
+    for (int ms = 0; ms < 3 * TOMBSTONE_MS; ms++) {
+        store__admit_charge_write(r, 1 << 30);
+        cluster_run(c, 1);
+    }
+    assert_int_equal(write_row(c, 'a', 20), TC_ETHROTTLED);
+    assert_int_equal(stored_letter(c), 0);
 }
 
 /* The leader marks its hybrid time before the first write. No tombstone precedes that mark, so none
@@ -384,6 +433,8 @@ int outbox_tests(void) {
         OUTBOX_TEST(a_duplicate_row_waits_for_the_original),
         OUTBOX_TEST(invalid_rows_are_rejected),
         OUTBOX_TEST(old_tombstones_are_dropped),
+        OUTBOX_TEST(tombstones_are_dropped_as_fast_as_they_are_created),
+        OUTBOX_TEST(a_throttled_index_drops_its_tombstones),
         OUTBOX_TEST(a_mark_does_not_increase_a_small_lead_over_the_clock),
         OUTBOX_TEST(a_mark_before_the_first_write_drops_nothing),
         OUTBOX_TEST(rows_are_resent_until_acknowledged),
