@@ -305,25 +305,31 @@ static bool may_expire(struct replica *r, uint64_t now_ns) {
     return limit_s > 0 && r->index.expire.next_s <= limit_s;
 }
 
-static void set_mark(struct replica *r, uint64_t now_ns) {
-    r->index.expire.mark_ns = now_ns;
-    r->index.expire.mark_s = r->group.time.hlc_ns / STORE_SECOND_NS;
+static bool keeps_tombstones(const struct replica *r) {
+    return r->tree != NULL && r->state == REPLICA_OK && r->data.schema != NULL &&
+           r->data.schema->kind == INDEX_GLOBAL;
+}
+
+/* Followers do this too, because leaders may change more often than tombstones expire. */
+static void age_tombstones(struct replica *r, uint64_t now_ns) {
+    struct replica_expire *e = &r->index.expire;
+    if (e->mark_ns != 0 && now_ns < e->mark_ns + r->store->options.tombstone_ms * STORE_MS_NS)
+        return;
+    e->old_s = e->mark_s;
+    e->mark_ns = now_ns;
+    e->mark_s = r->group.time.hlc_ns / STORE_SECOND_NS;
+    if (!store__group_leads(r))
+        return;
     /* If a wrong clock pushed the log's time ahead, that time barely advances. Start a new
      * second so that later tombstones can be distinguished from earlier ones. A small lead is
      * normal and must not grow: the table's groups adopt this time, and restores rely on theirs. */
     if (r->group.time.hlc_ns > store__wall_ns(r->store) + STORE_SECOND_NS)
-        store__hybrid_time_advance(r, (r->index.expire.mark_s + 1) * STORE_SECOND_NS);
+        store__hybrid_time_advance(r, (e->mark_s + 1) * STORE_SECOND_NS);
 }
 
-/* Return true if the tombstones from before the marked second are old enough to drop. */
-static bool may_drop_tombstones(struct replica *r, uint64_t now_ns) {
-    uint64_t gone_ns = r->store->options.tombstone_ms * STORE_MS_NS;
-    if (r->data.schema == NULL || r->data.schema->kind != INDEX_GLOBAL ||
-        now_ns < r->index.expire.retry_ns || !store__group_leads(r))
-        return false;
-    if (r->index.expire.mark_ns == 0)
-        set_mark(r, now_ns);
-    return now_ns >= r->index.expire.mark_ns + gone_ns;
+static bool may_drop_tombstones(const struct replica *r, uint64_t now_ns) {
+    return keeps_tombstones(r) && r->index.expire.next_s < r->index.expire.old_s &&
+           now_ns >= r->index.expire.retry_ns && store__group_leads(r);
 }
 
 /* Throttling does not apply: an index at its throughput limit has the most tombstones to drop. */
@@ -351,14 +357,13 @@ static bool tick_tombstones(struct replica *r, uint64_t now_ns) {
     struct deletions rows = {0};
     struct batch b = {.r = r, .next_s = UINT64_MAX, .tombstones = &rows};
     tc_err err = TC_OK;
-    /* If the group had no writes when it was marked, there are no tombstones from before. */
-    if (r->data.aux.count > 0 && r->index.expire.mark_s > 0) {
-        b.now_s = b.limit_s = r->index.expire.mark_s - 1;
+    if (r->data.aux.count > 0) {
+        b.now_s = b.limit_s = r->index.expire.old_s - 1;
         err = drop_tombstones(&b);
     }
     tc_buf_deinit(&rows.keys);
     if (err == TC_OK && !b.more)
-        set_mark(r, now_ns);
+        r->index.expire.next_s = b.next_s;
     else if (err == TC_OK || err == TC_EPENDING || err == TC_EBUSY)
         pace_tombstones(r, now_ns, rows.count);
     else
@@ -398,6 +403,8 @@ void store__expire_tick(struct replica *r, uint64_t now_ns) {
         store__expire_reset(r);
     r->data.schema_reloaded = false;
     store__hybrid_time_persist(r, now_ns);
+    if (keeps_tombstones(r))
+        age_tombstones(r, now_ns);
     if (may_drop_tombstones(r, now_ns) || may_sweep(r, now_ns) || may_expire(r, now_ns))
         store__chore_queue(r, STORE_CHORE_EXPIRE, run_batches);
 }
@@ -413,7 +420,11 @@ void store__expire_applied(struct replica *r, const struct entry_mutation *m) {
     if (m->op == ENTRY_DELETE)
         store__expire_resume(r);
     if (m->op == ENTRY_PUT && index_key_kind(m->key) == INDEX_KIND_EXPIRY &&
-        index_expiry_key_decode(m->key, &seconds, &key) == TC_OK &&
-        seconds < r->index.expire.next_s)
-        r->index.expire.next_s = seconds;
+        index_expiry_key_decode(m->key, &seconds, &key) == TC_OK) {
+        struct replica_expire *e = &r->index.expire;
+        e->next_s = min_u64(e->next_s, seconds);
+        /* A former leader's hybrid time may have been ahead of the log's. */
+        e->mark_s = min_u64(e->mark_s, seconds);
+        e->old_s = min_u64(e->old_s, seconds);
+    }
 }

@@ -11,11 +11,11 @@
  * from the first row, so no progress needs to be stored.
  *
  * In a group of a global index, expiry rows list the tombstones (rows.h) in order of the group's
- * hybrid time. Dropping tombstones does not depend on a wall clock. The leader records its current
- * hybrid time in whole seconds, waits options.tombstone_ms on the monotonic clock, and then drops
- * the tombstones that are older than the recorded time. If a group becomes idle, the tombstones
- * from its last second of activity therefore remain until the next write. One entry drops a whole
- * batch of tombstones, and the pauses shrink as their number grows.
+ * hybrid time. Dropping tombstones does not depend on a wall clock. Every replica records its
+ * hybrid time in whole seconds, waits options.tombstone_ms on the monotonic clock, and may then
+ * drop the older tombstones whenever it is the leader. If a group becomes idle, the tombstones from
+ * its last second of activity therefore remain until the next write. One entry drops a whole batch
+ * of tombstones, and the pauses shrink as their number grows.
  */
 #ifndef TC_ENGINE_STORE_INDEX_EXPIRE_H
 #define TC_ENGINE_STORE_INDEX_EXPIRE_H
@@ -41,7 +41,10 @@ TC_MUST_USE tc_err store__expire_find_due(struct replica *r, bool *ret_due);
 /* Force a rescan, because proposed deletions may have been lost or the schema has changed. */
 static inline void store__expire_reset(struct replica *r) {
     r->index.expire.next_s = 0;
-    r->index.expire.mark_ns = 0;
+}
+/* Call when the tree is replaced, because the age of the new tree's tombstones is unknown. */
+static inline void store__expire_forget(struct replica *r) {
+    r->index.expire = (struct replica_expire){0};
 }
 /* Call after a mutation was applied: a new expiry row may be due before all known ones, and a
  * deletion makes room for the next batch of tombstones. */

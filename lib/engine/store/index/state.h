@@ -12,6 +12,7 @@ struct replica_expire {
     uint64_t retry_ns;
     uint64_t mark_ns; /* global index only: at this time the hybrid time was in second mark_s */
     uint64_t mark_s;
+    uint64_t old_s; /* the previous mark_s: tombstones from before this second may be dropped */
 };
 
 struct replica_index {

@@ -36,6 +36,7 @@ static void on_tree_invalidated(struct replica *r) {
     store__views_lose(r);
     store__tails_reset(r);
     store__capture_forget(r);
+    store__expire_forget(r);
     store__replication_forget(r);
 }
 

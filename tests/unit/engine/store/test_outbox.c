@@ -3,10 +3,12 @@
 #include "index_fixture.h"
 
 #include "core/index/index_aux.h"
+#include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/index/expire.h"
 #include "engine/store/index/outbox.h"
 #include "engine/store/index/rows.h"
+#include "engine/store/replica/schema.h"
 #include "engine/store/request/admit.h"
 #include "engine/store/store_private.h"
 #include "proto/bytes.h"
@@ -232,6 +234,29 @@ static void a_throttled_index_drops_its_tombstones(void **state) {
     assert_int_equal(stored_letter(c), 0);
 }
 
+static void tombstones_age_across_terms_and_schema_changes(void **state) {
+    struct cluster *c = *state;
+    create_index(c);
+    assert_int_equal(write_row(c, 0, 10), TC_OK);
+    for (int i = 0; i < 8; i++) {
+        const int leader = index_leader(c, INDEX_GID), next = (leader + 1) % NODES;
+        struct replica *r = store__find(c->nodes[leader].store, INDEX_GID);
+        struct paxos_event ev = {.type = PAXOS_EV_RESIGN, .resign.target = (uint32_t)next + 1};
+        store__schema_load(r);
+        (void)store__group_step(r, &ev);
+        cluster_run(c, TOMBSTONE_MS / 2);
+        assert_int_equal(index_leader(c, INDEX_GID), next);
+        if (i > 0)
+            continue;
+        assert_int_equal(stored_letter(c), '-');
+        char key[] = "hash-key\x01other"; /* advances the group's time */
+        struct tc_buf none = {0};
+        Tercet__Pb__IndexRow row = row_of(key, &none, 0, 11), *rows[] = {&row};
+        assert_int_equal(cluster_wait(c, send_rows(c, rows, 1))->err, TC_OK);
+    }
+    assert_int_equal(stored_letter(c), 0);
+}
+
 /* The leader marks its hybrid time before the first write. No tombstone precedes that mark, so none
  * may be dropped. */
 static void a_mark_before_the_first_write_drops_nothing(void **state) {
@@ -433,6 +458,7 @@ int outbox_tests(void) {
         OUTBOX_TEST(a_duplicate_row_waits_for_the_original),
         OUTBOX_TEST(invalid_rows_are_rejected),
         OUTBOX_TEST(old_tombstones_are_dropped),
+        OUTBOX_TEST(tombstones_age_across_terms_and_schema_changes),
         OUTBOX_TEST(tombstones_are_dropped_as_fast_as_they_are_created),
         OUTBOX_TEST(a_throttled_index_drops_its_tombstones),
         OUTBOX_TEST(a_mark_does_not_increase_a_small_lead_over_the_clock),

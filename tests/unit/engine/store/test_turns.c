@@ -3,9 +3,9 @@
 #include "index_fixture.h"
 
 #include "core/expr/expr.h"
+#include "engine/store/request/condition.h"
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
-#include "engine/store/request/condition.h"
 #include "engine/store/schedule/turns.h"
 
 #include <stdio.h>
