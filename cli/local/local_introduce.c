@@ -110,5 +110,5 @@ static int introduce(void *user) {
 /* RPC starts threads, and --foreground must still be able to fork, so a child does the work. */
 bool local_regions_introduce(const struct local_clusters *all) {
     struct introduction in = {.all = all};
-    return process_run_in_session(introduce, &in, /* sessions= */ 1) == 0;
+    return process_run_in_session(introduce, &in) == 0;
 }

@@ -1,5 +1,4 @@
 /* Starting a local cluster. */
-#include "base/minmax.h"
 #include "cli/common/files.h"
 #include "cluster/admin/directory.h"
 #include "env/posix/millis.h"
@@ -100,35 +99,20 @@ struct start {
     const struct layout *layout;
     const struct layout_daemon *daemons;
     size_t count;
-    char zone; /* 0: any */
 };
 
 static int start_several(void *user) {
     const struct start *s = user;
     for (size_t i = 0; i < s->count; i++)
-        if ((s->zone == 0 || s->zone == s->daemons[i].zone) &&
-            start_one(s->layout, &s->daemons[i]) != 0)
+        if (start_one(s->layout, &s->daemons[i]) != 0)
             return 1;
     return 0;
 }
 
-/* Start the daemons in one session if possible, because the scheduler makes sessions wait for
- * each other. If the session's weight cannot be raised, use one session per zone: a single one
- * would get too little CPU on a busy machine. With more weight than that, a busy cluster would
- * starve its own clients. */
+/* The daemons share one session, because the scheduler makes sessions wait for each other. */
 int local_start(const struct layout *l, const struct layout_daemon *daemons, size_t count) {
     struct start s = {.layout = l, .daemons = daemons, .count = count};
-    size_t missing = 0;
-    for (size_t i = 0; i < count; i++)
-        missing += process_find(l, &daemons[i]) == 0;
-    const size_t zones = 3;
-    int code = missing > 0 ? process_run_in_session(start_several, &s, min_u64(missing, zones)) : 0;
-    if (code != PROCESS_DENIED)
-        return code;
-    code = 0;
-    for (s.zone = 'a'; s.zone <= 'c' && code == 0; s.zone++)
-        code = process_run_in_session(start_several, &s, /* sessions= */ 1);
-    return code;
+    return process_run_in_session(start_several, &s);
 }
 
 /* Return a necessary daemon that is not running, or NULL. */

@@ -124,31 +124,6 @@ static tc_err write_pid(const struct layout *l, const struct layout_daemon *d, p
     return fclose(f) == 0 ? TC_OK : TC_EIO;
 }
 
-/* Return the nice value that best matches the weight of count sessions. Each step is a factor of
- * 1.25. */
-static int nice_of(size_t count) {
-    int nice = 0;
-    for (double weight = 1; weight * 1.118 < (double)count && nice > -20; weight *= 1.25)
-        nice--;
-    return nice;
-}
-
-/* Raise this session's weight, which requires privileges. */
-static bool raise_session_weight(size_t sessions) {
-    for (int tries = 0; tries < 20; tries++) {
-        FILE *f = fopen("/proc/self/autogroup", "w");
-        if (f == NULL)
-            return errno == ENOENT; /* the kernel has no autogroups */
-        fprintf(f, "%d", nice_of(sessions));
-        if (fclose(f) == 0)
-            return true;
-        if (errno != EAGAIN)
-            return false;
-        posix_sleep_ms(50); /* the kernel rate-limits these changes system-wide */
-    }
-    return false;
-}
-
 /* Under SCHED_BATCH a woken thread does not preempt the thread that woke it. Messages are then
  * handled in batches, instead of costing a context switch each. A thread may override the
  * inherited policy, as the log writer does. */
@@ -157,7 +132,7 @@ static void use_batch_scheduling(void) {
     (void)sched_setscheduler(0, SCHED_BATCH, &none); /* a failure only costs CPU */
 }
 
-int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
+int process_run_in_session(int (*fn)(void *user), void *user) {
     (void)fflush(NULL);
     pid_t child = fork();
     if (child < 0)
@@ -168,7 +143,7 @@ int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions) {
         (void)sigprocmask(SIG_SETMASK, &none, NULL); /* foreground mode blocks some signals */
         (void)setsid();
         use_batch_scheduling();
-        int code = sessions <= 1 || raise_session_weight(sessions) ? fn(user) : PROCESS_DENIED;
+        int code = fn(user);
         (void)fflush(NULL);
         _exit(code);
     }

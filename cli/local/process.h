@@ -15,15 +15,8 @@ pid_t process_find(const struct layout *l, const struct layout_daemon *d);
 /* Return true if the daemon was killed or is exiting, but still exists. */
 bool process_is_ending(const struct layout *l, const struct layout_daemon *d);
 /* Run `fn` in a child process with a new session, detached from this terminal, and return its
- * result. The daemons that `fn` starts share the session and run under SCHED_BATCH.
- *
- * Linux may divide CPU time among sessions (sched(7), "The autogroup feature"), so the new session
- * is given the weight of `sessions` ordinary sessions. If that is not permitted, `fn` is not run
- * and the result is PROCESS_DENIED. */
-enum {
-    PROCESS_DENIED = 77,
-};
-int process_run_in_session(int (*fn)(void *user), void *user, size_t sessions);
+ * result. The daemons that `fn` starts share the session and run under SCHED_BATCH. */
+int process_run_in_session(int (*fn)(void *user), void *user);
 /* Like fork, but the child is killed when the calling thread ends. A failure is printed. */
 pid_t process_fork_dependent(void);
 /* Start a daemon in the background, appending its output to DIR/log/NODE.log. Call this only

@@ -14,6 +14,5 @@ void a_few_failures_are_tolerated(void **state);
 void metrics_are_summed(void **state);
 /* test_process.c */
 void daemons_share_a_new_session(void **state);
-void a_session_has_the_weight_of_its_daemons(void **state);
 
 #endif

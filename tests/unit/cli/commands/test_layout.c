@@ -203,7 +203,6 @@ int main(void) {
         cmocka_unit_test(invalid_command_lines_are_rejected),
         cmocka_unit_test(help_has_every_section),
         cmocka_unit_test(daemons_share_a_new_session),
-        cmocka_unit_test(a_session_has_the_weight_of_its_daemons),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -41,27 +41,9 @@ void daemons_share_a_new_session(void **state) {
     assert_int_equal(pipe(fds), 0);
     struct seen s = {fds[1]};
     pid_t sids[2] = {0};
-    assert_int_equal(process_run_in_session(report_session, &s, /* sessions= */ 1), 7);
+    assert_int_equal(process_run_in_session(report_session, &s), 7);
     assert_int_equal(read(fds[0], sids, sizeof sids), sizeof sids);
     assert_true(sids[0] > 0 && sids[0] == sids[1] && sids[0] != getsid(0));
     close(fds[0]);
     close(fds[1]);
-}
-
-/* Return 0 if the session has the weight of 15, or if the kernel has no autogroups. */
-static int check_session_weight(void *user) {
-    char text[64] = "";
-    (void)user;
-    FILE *f = fopen("/proc/self/autogroup", "r");
-    if (f == NULL)
-        return 0;
-    char *line = fgets(text, sizeof text, f);
-    fclose(f);
-    return line && strstr(line, " nice -12") ? 0 : 1;
-}
-
-void a_session_has_the_weight_of_its_daemons(void **state) {
-    (void)state;
-    int code = process_run_in_session(check_session_weight, NULL, 15);
-    assert_true(code == 0 || code == PROCESS_DENIED);
 }
