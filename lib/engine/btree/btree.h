@@ -242,7 +242,7 @@ TC_MUST_USE tc_err btree_checkpoint_write(struct btree_checkpoint *c);
  *
  * On failure, the previous checkpoint remains the durable one. After TC_EFULL the caller may try
  * again. After any other error the tree rejects further checkpoints, because a failed write or
- * sync must never be retried. Returns `err`.
+ * sync must never be retried. Returns `err`, or TC_EIO if truncating the file failed.
  */
 tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err err);
 /* Run a complete checkpoint (begin, write and end) on the calling thread. */

@@ -123,6 +123,15 @@ static void unfreeze_frames(struct btree *t, struct btree_checkpoint *c, bool wr
     }
 }
 
+/* Truncate free pages at the end of the file, if there are enough to justify a system call. */
+static tc_err shrink_file(struct btree *t) {
+    uint64_t size = 0, wanted = (uint64_t)t->space.page_count * BTREE_PAGE_BYTES;
+    TC_TRY(tc_file_size(t->file, &size));
+    if (size <= wanted || size - wanted < size / 8 + 64ull * BTREE_PAGE_BYTES)
+        return TC_OK;
+    return tc_file_truncate(t->file, wanted);
+}
+
 tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err err) {
     TC_ASSERT(t->ckpt == c);
     TC_ASSERT(c->version->super.gen + 1 == t->gen);
@@ -146,6 +155,8 @@ tc_err btree_checkpoint_end(struct btree *t, struct btree_checkpoint *c, tc_err 
     btree__codec_deinit(&c->codec);
     free(c->map);
     free(c);
+    if (err == TC_OK && shrink_file(t) != TC_OK)
+        err = t->failed = TC_EIO;
     btree__file_release(t);
     return err;
 }

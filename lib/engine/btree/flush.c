@@ -125,19 +125,7 @@ static tc_err write_super(struct btree_checkpoint *c) {
     return btree__super_replace(c->file, &c->codec.form, s);
 }
 
-/* Truncate free pages at the end of the file, if there are enough to justify a system call. The
- * page count also covers all older versions that are still in use. */
-static tc_err shrink_file(const struct btree_checkpoint *c) {
-    uint64_t size = 0, wanted = (uint64_t)c->version->super.page_count * BTREE_PAGE_BYTES;
-    TC_TRY(tc_file_size(c->file, &size));
-    if (size <= wanted || size - wanted < size / 8 + 64ull * BTREE_PAGE_BYTES)
-        return TC_OK;
-    return tc_file_truncate(c->file, wanted);
-}
-
 tc_err btree_checkpoint_write(struct btree_checkpoint *c) {
-    if (shrink_file(c) != TC_OK)
-        return TC_EIO;
     c->buffer = malloc(BTREE_WRITE_BYTES);
     TC_ASSERT(c->buffer != NULL);
     btree__codec_begin_write(&c->codec);
