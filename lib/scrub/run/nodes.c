@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "base/sort.h"
 #include "engine/system/paged_report.h"
+#include "proto/bytes.h"
 
 enum {
     UNREACHABLE_NAMED_MAX = 16,
@@ -269,16 +270,36 @@ static bool two_other_zones_responded(const struct scrub_nodes *n, const char *d
     return false;
 }
 
+/* Return true if another store responds at the node's address, and its own responds nowhere. */
+static bool is_displaced(const struct scrub_nodes *n, const Tercet__Pb__DirectoryNode *listed) {
+    bool is_taken = false;
+    for (size_t i = 0; i < n->count; i++) {
+        const Tercet__Pb__NodeInfoReply *info = n->node[i].info;
+        if (info && tc_slice_eq(proto_slice(info->store_uuid), proto_slice(listed->store_uuid)))
+            return false;
+        is_taken = is_taken || (info && strcmp(n->node[i].addr, listed->addr) == 0);
+    }
+    return is_taken;
+}
+
+/* Return false if the zone is unknown, or another one is down already. */
+static bool note_down_zone(const char **down_zone, const char *zone) {
+    if (zone == NULL || (*down_zone && strcmp(zone, *down_zone) != 0))
+        return false;
+    *down_zone = zone;
+    return true;
+}
+
 bool scrub_nodes_show_all_groups(const struct scrub_nodes *n,
                                  const Tercet__Pb__Directory *directory) {
     const char *down_zone = NULL;
-    for (size_t i = 0; i < n->count; i++) {
-        if (n->node[i].info)
-            continue;
-        const char *zone = listed_zone(directory, n->node[i].addr);
-        if (zone == NULL || (down_zone && strcmp(zone, down_zone) != 0))
+    for (size_t i = 0; i < n->count; i++)
+        if (!n->node[i].info &&
+            !note_down_zone(&down_zone, listed_zone(directory, n->node[i].addr)))
             return false;
-        down_zone = zone;
-    }
+    for (size_t i = 0; directory && i < directory->n_nodes; i++)
+        if (is_displaced(n, directory->nodes[i]) &&
+            !note_down_zone(&down_zone, directory->nodes[i]->zone))
+            return false;
     return down_zone == NULL || two_other_zones_responded(n, down_zone);
 }

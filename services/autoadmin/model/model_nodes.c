@@ -139,7 +139,10 @@ static void match_nodes(const struct model *m, const char *const *addrs, size_t 
     struct tc_map by_addr = {0};
     for (uint32_t i = 0; i < m->node_count; i++) {
         ret_to[i] = NODE_GONE;
-        (void)tc_map_put(&by_addr, tc_slice_str(m->nodes[i].addr), &ret_to[i]);
+        const struct tc_slice addr = tc_slice_str(m->nodes[i].addr);
+        if (tc_map_get(&by_addr, addr) ==
+            NULL) /* a displaced node follows the one at its address */
+            (void)tc_map_put(&by_addr, addr, &ret_to[i]);
     }
     for (size_t i = 0; i < count; i++) {
         uint16_t *to = tc_map_del(&by_addr, tc_slice_str(addrs[i]));

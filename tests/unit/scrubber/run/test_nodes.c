@@ -192,7 +192,7 @@ static void a_large_report_is_fetched_completely_or_not_at_all(void **state) {
 }
 
 /* Each letter is the zone of a node. A capital is an unreachable node, and '?' is one that the
- * directory does not list. */
+ * directory does not list. '!' is a node of zone a at whose address another store responds. */
 static bool show_all_groups(const char *zones) {
     enum {
         COUNT_MAX = 6
@@ -209,6 +209,11 @@ static bool show_all_groups(const char *zones) {
         infos[i] = (Tercet__Pb__NodeInfoReply){.zone = names[i]};
         listed[i] = (Tercet__Pb__DirectoryNode){.addr = addrs[i], .zone = names[i]};
         all[i] = (struct scrub_node){addrs[i], zones[i] >= 'a' ? &infos[i] : NULL};
+        if (zones[i] == '!') {
+            names[i][0] = 'a';
+            listed[i].store_uuid = (ProtobufCBinaryData){1, (uint8_t *)addrs[i]};
+            all[i].info = &infos[i];
+        }
         if (zones[i] != '?')
             list[directory.n_nodes++] = &listed[i];
     }
@@ -223,6 +228,8 @@ static void two_complete_zones_show_all_groups(void **state) {
     assert_false(show_all_groups("aabBcC"));
     assert_false(show_all_groups("aacC"));
     assert_false(show_all_groups("abc?"));
+    assert_true(show_all_groups("!bc"));
+    assert_false(show_all_groups("!bBc"));
 }
 
 int nodes_tests(void);
