@@ -267,7 +267,7 @@ void recorder_free(struct recorder *m) {
 
 static tc_err open_archive(struct recorder *m) {
     TC_TRY(daemon_archive_open(m->config.archive, &m->store));
-    m->tails = archive_tails_new(m->store);
+    m->tails = archive_tails_new_reader(m->store);
     return TC_OK;
 }
 
