@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/checksum.h"
 #include "base/minmax.h"
 #include "core/key/key.h"
@@ -16,9 +17,13 @@
 enum {
     /* A batch is one log entry, which no replica can pause, so it should take about one slice. */
     BATCH_ITEMS = 100,
-    BATCH_BYTES = 64 << 10, /* a batch with several items is full at this size */
+    BATCH_BYTES = 128 << 10, /* a batch with several items is full at this size */
     BATCH_BYTES_MAX = 1 << 20,
-    BATCHES = 5, /* per partition: one is filled while the others are written */
+    /* Batches in flight per partition. A sorted source fills one partition at a time, which gets
+     * more of them, so that they share log writes and messages. */
+    WINDOW = 4,
+    WIDE_WINDOW = 24,
+    BATCHES = WIDE_WINDOW + 1, /* one is filled while the others are written */
     /* After a rejection by a busy node, this many small requests follow, one at a time. Older
      * releases accept no larger ones while they serve clients. */
     SMALL_REQUESTS = 100,
@@ -53,6 +58,7 @@ struct part {
     uint64_t group_id;
     const char *addr; /* address of its leader; borrowed from jobs.catalog */
     struct tc_buf start, end;
+    struct tc_buf highest;         /* the highest key that was added */
     struct batch batches[BATCHES]; /* a ring */
     size_t finished, started;      /* numbers of batches */
     uint64_t ticket;               /* the Fill ticket from its leader */
@@ -65,7 +71,8 @@ struct loader {
     const Tercet__Pb__TableDescriptor *table;
     struct part *parts; /* in key order; the table is not split or merged while it is loaded */
     size_t part_count;
-    size_t bytes; /* total size of all batches */
+    struct part *flushed; /* the partition of the last batch, or NULL */
+    size_t bytes;         /* total size of all batches */
     uint64_t written;
     bool is_damaged; /* a batch has changed in memory, so the source must be read again */
     struct tc_buf why;
@@ -156,6 +163,7 @@ void loader_free(struct loader *l) {
         struct part *p = &l->parts[i];
         tc_buf_deinit(&p->start);
         tc_buf_deinit(&p->end);
+        tc_buf_deinit(&p->highest);
         for (size_t k = 0; k < BATCHES; k++)
             clear_batch(&p->batches[k]);
     }
@@ -353,7 +361,12 @@ static tc_err finish_batches(struct loader *l, struct part *p, size_t left) {
 /* Start sending the open batch. */
 static tc_err flush_batch(struct loader *l, struct part *p) {
     struct batch *b = open_batch(p);
-    TC_TRY(finish_batches(l, p, p->small_requests == 0 ? BATCHES - 2 : 0));
+    const bool is_wide = l->flushed == p && b->bytes.len < 2 * (size_t)BATCH_BYTES;
+    const size_t window = is_wide ? WIDE_WINDOW : WINDOW;
+    if (l->flushed && l->flushed != p)
+        TC_TRY(finish_batches(l, l->flushed, WINDOW));
+    l->flushed = p;
+    TC_TRY(finish_batches(l, p, p->small_requests == 0 ? window - 1 : 0));
     if (!jobs__may_continue(l->jobs)) /* another worker may have finished this table by now */
         return TC_ECLOSED;
     p->started++;
@@ -411,7 +424,10 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
     }
     /* Of two items with the same key the later one must win, and requests can overtake each other.
      */
-    const bool repeats = is_pending(p, checksums[0]);
+    const bool rises = tc_slice_cmp(tc_buf_slice(&p->highest), key) < 0;
+    const bool repeats = !rises && is_pending(p, checksums[0]);
+    if (rises)
+        tc_buf_set(&p->highest, key);
     if (repeats || !has_room(open_batch(p), key.len + item.len))
         TC_TRY(flush_batch(l, p));
     if (repeats)

@@ -129,8 +129,14 @@ static void step_done(struct store *s, struct store_job *j) {
 
 /* ---- starting */
 
+static bool begins_with_put(const struct entry_write *w) {
+    struct entry_iter it = entry_iter(w);
+    struct entry_mutation first;
+    return entry_next(&it, &first) && first.op == ENTRY_PUT;
+}
+
 void store__compaction_note_write(struct replica *r, const struct entry_write *w) {
-    if (w->mutation_count >= BULK_ENTRY_MUTATIONS ||
+    if ((w->mutation_count >= BULK_ENTRY_MUTATIONS && begins_with_put(w)) ||
         (w->mutations.len >= BULK_ENTRY_BYTES && w->mutation_count > 1))
         r->snapshot.loading_until_ns =
             store__now_ns(r->store) + (uint64_t)BULK_PAUSE_MS * STORE_MS_NS;
