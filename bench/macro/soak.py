@@ -45,7 +45,7 @@ SAMPLES_PER_CYCLE = 12
 SIZES = {"CACHE": "8M", "WAL_CACHE": "4M", "WAL_SEGMENT": "16M", "BUNDLE_HOLD": "4M", "SNAPSHOT": "64K"}  # storage raises its cache to 64M
 # Durations, in cycles.
 PERIODS = {"SHARD_AGE": 0.5, "RETENTION": 0.5, "CHECK_INTERVAL": 0.125, "ARCHIVE_RETENTION": 0.5, "TRIM_DELAY": 0.5, "DELETED_RETENTION": 0.5,
-           "QUICK_INTERVAL": 0.5, "DEEP_INTERVAL": 0.5, "IDLE_INTERVAL": 1, "VERIFY_INTERVAL": 2, "CHECKPOINT_INTERVAL": 0.25, "COUNT_INTERVAL": 0.125}
+           "QUICK_INTERVAL": 0.5, "DEEP_INTERVAL": 0.5, "VERIFY_INTERVAL": 2, "CHECKPOINT_INTERVAL": 0.25, "COUNT_INTERVAL": 0.125}
 TOTALS = {"expired items": "storage_expired_total", "deep scrubs": 'scrubber_groups_total{depth="deep"}',
           "trimmed archive objects": "scrubber_archive_deleted_total"}
 
@@ -130,6 +130,9 @@ def save_logs(data: pathlib.Path, target: pathlib.Path) -> None:
 def run(args: argparse.Namespace) -> None:
     os.environ.update({f"TERCET_{name}_BYTES": size for name, size in SIZES.items()})
     os.environ.update({f"TERCET_{name}_MS": f"{round(1000 * args.cycle * cycles)}ms" for name, cycles in PERIODS.items()})
+    config = args.samples.with_suffix(".conf").resolve()  # a variable would also set autoadmin's option of the same name
+    config.write_text(f"[scrubber]\nidle-interval-ms = {round(1000 * args.cycle)}ms\n")
+    os.environ["TERCET_CONFIG"] = str(config)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with running_cluster(args.build, args.build / "bench/bench_load", PORT, "--regions", ",".join(NAMES), limited=True) as both:
         load = Load([Region(both, 0), Region(both, 1)])
