@@ -33,7 +33,7 @@ BANNED = {
 BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search",
                       "protobuf_c_message_unpack": "proto_unpack"}
 # The only directories that may include these libraries.
-WRAPPERS = {"grpc": ("lib/rpc",), "curl": ("lib/http/client", "tests", "bench")}
+WRAPPERS = {"grpc": ("lib/rpc", "tests/unit/rpc"), "curl": ("lib/http/client", "tests", "bench")}
 
 findings = []
 
