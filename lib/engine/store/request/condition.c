@@ -21,22 +21,6 @@ static bool must_yield(void *store) {
     return store__request_should_yield(store);
 }
 
-static bool slice_is_over(void *store) {
-    return store__request_slice_is_over(store);
-}
-
-/* Only a request's first expensive item may keep the thread in order to finish. After it, a scan
- * can end its page, and a transaction could block the store for longer than its leases last. */
-static tc_err match_in_slices(struct store *s, struct tc_slice program, struct tc_slice item,
-                              struct tc_buf *progress) {
-    struct tc_buf *finished = store__request_memo(s, TC_SLICE_LIT("done")); /* keys are longer */
-    const struct expr_slices slices = {progress, finished->len ? slice_is_over : must_yield, s};
-    const tc_err err = expr_match_slice(program, item, &slices);
-    if (err != TC_EPENDING && finished->len == 0)
-        tc_buf_append_u8(finished, 0);
-    return err;
-}
-
 static bool never(void *store) {
     (void)store;
     return false;
@@ -44,9 +28,9 @@ static bool never(void *store) {
 
 tc_err store__condition_continue(struct store *s, struct tc_slice program, struct tc_slice item,
                                  struct tc_buf *progress) {
+    const struct expr_slices slices = {progress, must_yield, s};
     const bool is_quick = work_bytes(program, item) <= s->options.slice_bytes;
-    return is_quick ? expr_match_slice(program, item, NULL)
-                    : match_in_slices(s, program, item, progress);
+    return expr_match_slice(program, item, is_quick ? NULL : &slices);
 }
 
 tc_err store__condition_check(struct store *s, const Tercet__Pb__ItemRequest *req,
@@ -60,9 +44,8 @@ tc_err store__condition_check(struct store *s, const Tercet__Pb__ItemRequest *re
     struct tc_buf *starts = store__request_memo(s, proto_slice(req->key));
     if (progress->len == 0)
         tc_buf_append_u8(starts, 0);
-    const struct expr_slices unpaused = {progress, never, s};
-    const tc_err err = starts->len > STARTS_MAX ? expr_match_slice(program, item, &unpaused)
-                                                : match_in_slices(s, program, item, progress);
+    const struct expr_slices slices = {progress, starts->len > STARTS_MAX ? never : must_yield, s};
+    const tc_err err = expr_match_slice(program, item, &slices);
     if (err == TC_EPENDING) {
         TC_PROBE("store: a condition pauses");
         store__request_yield(s);

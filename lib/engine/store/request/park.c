@@ -14,10 +14,7 @@
 enum {
     INTERLEAVED_MAX = 32, /* with more parked requests, a group finishes one after the other */
     QUEUED_OVERHEAD_BYTES = 1024,
-    /* A request that has worked and waited this long stops yielding, or every retry would expire.
-     */
     LONG_WORK_MS = 200,
-    LONG_WAIT_MS = 1000,
 };
 
 enum parked_phase {
@@ -40,6 +37,7 @@ struct store_parked {
     bool parks;
     bool yields;
     bool is_extended;
+    bool has_partial_result;
     uint64_t used_ns;     /* by its earlier runs */
     uint64_t repeated_ns; /* the part of this run that the next one would repeat; 0: unknown */
 };
@@ -296,13 +294,6 @@ bool store__request_is_overdue(const struct store *s) {
 }
 
 bool store__request_should_yield(struct store *s) {
-    const struct store_parked *p = s->request.running;
-    if (p->used_ns >= (uint64_t)LONG_WORK_MS * STORE_MS_NS && has_waited(s, p, LONG_WAIT_MS))
-        return false;
-    return store__request_slice_is_over(s);
-}
-
-bool store__request_slice_is_over(struct store *s) {
     struct store_parked *p = s->request.running;
     if (p->repeated_ns == 0)
         p->repeated_ns = store__work_ns(s);
@@ -331,6 +322,10 @@ void store__request_progress(struct store *s) {
     btree_waiter_unpin(&s->request.running->waiter.base);
 }
 
+void store__request_note_partial_result(struct store *s) {
+    s->request.running->has_partial_result = true;
+}
+
 void store__request_extend(struct store *s) {
     s->request.running->is_extended = true;
     if (is_parked(s->request.running))
@@ -343,11 +338,21 @@ void store__request_read_ahead(struct store *s, uint32_t pages) {
 
 /* ---- for the round */
 
+/* A retry would repeat all the work of such a request, and expire too. */
+static bool is_in_grace_period(const struct store_parked *p, uint64_t now_ns) {
+    return p->used_ns >= (uint64_t)LONG_WORK_MS * STORE_MS_NS && !p->has_partial_result &&
+           now_ns < p->deadline_ns + (uint64_t)STORE_GRACE_MS * STORE_MS_NS;
+}
+
 void store__parked_expire(struct store *s, uint64_t now_ns) {
-    while (!tc_list_empty(&s->request.parked)) {
-        struct store_parked *p = TC_CONTAINER(s->request.parked.next, struct store_parked, link);
+    for (struct tc_list *kept = &s->request.parked; kept->next != &s->request.parked;) {
+        struct store_parked *p = TC_CONTAINER(kept->next, struct store_parked, link);
         if (now_ns < p->deadline_ns)
             return;
+        if (is_in_grace_period(p, now_ns)) {
+            kept = &p->link;
+            continue;
+        }
         TC_PROBE("store: a request was parked for too long");
         expire_request(s, p);
     }

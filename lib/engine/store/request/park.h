@@ -18,6 +18,7 @@
 
 enum {
     STORE_PARKED_MS_MAX = 1500,
+    STORE_GRACE_MS = 400, /* added for a request that has worked long without a partial result */
     STORE_OVERDUE_MS = 50,
     STORE_OLD_MS = 500,
     STORE_QUEUED_BYTES_MAX = 128 << 20, /* a table may use half of what the others leave */
@@ -66,8 +67,6 @@ static inline bool store__request_is_resumed(const struct store *s) {
 bool store__request_is_overdue(const struct store *s);
 /* Return true if a handler whose next run repeats some work has used its slice. The slice grows
  * with the work before the first call, so that repeating that work at most doubles the cost. */
-bool store__request_slice_is_over(struct store *s);
-/* The same, but false for a request that has worked long and would otherwise expire. */
 bool store__request_should_yield(struct store *s);
 /* Run the handler again in a later turn. Requires store__request_may_park. */
 void store__request_yield(struct store *s);
@@ -78,6 +77,8 @@ struct tc_buf *store__request_memo(struct store *s, struct tc_slice key);
 void store__request_continue_take(struct store *s, struct store_continuation next);
 /* Unpin the pages that the request has read so far, because it has moved on. */
 void store__request_progress(struct store *s);
+/* Record that the request can respond with what it has when it expires. */
+void store__request_note_partial_result(struct store *s);
 /* Give a parked request another STORE_PARKED_MS_MAX. */
 void store__request_extend(struct store *s);
 void store__request_read_ahead(struct store *s, uint32_t pages);

@@ -3,7 +3,6 @@
 #include "index_fixture.h"
 
 #include "core/expr/expr.h"
-#include "engine/store/request/condition.h"
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/turns.h"
@@ -104,40 +103,6 @@ static void queued_requests_expire_without_running(void **state) {
     c->clock.now_ns += (uint64_t)STORE_PARKED_MS_MAX * STORE_MS_NS;
     assert_flood_ends(c, first, TC_EBUSY);
     assert_string_equal(cluster_get(c, 1), "one");
-}
-
-static int late_runs;
-
-/* Works for a second in its second run, and evaluates two items in its third. */
-static void evaluate_late(struct store *s, uint64_t token, void *state) {
-    struct cluster *c = state;
-    if (++late_runs == 2)
-        c->clock.now_ns += UINT64_C(1000) * STORE_MS_NS;
-    if (late_runs < 3) {
-        store__request_yield(s);
-        return;
-    }
-    const uint8_t bytes[] = {1, 1, 'a', ITEM_NULL};
-    const struct tc_slice item = tc_slice(bytes, sizeof bytes);
-    const struct tc_slice program = tc_buf_slice(&long_condition);
-    struct tc_buf progress = {0};
-    assert_int_equal(store__condition_continue(s, program, item, &progress), TC_OK);
-    tc_buf_clear(&progress);
-    assert_int_equal(store__condition_continue(s, program, item, &progress), TC_EPENDING);
-    tc_buf_deinit(&progress);
-    store__reply(s, token, TC_OK, NULL);
-}
-
-static void reset_late_runs(void *state) {
-    (void)state;
-    late_runs = 0;
-}
-
-static void a_late_request_keeps_the_thread_for_one_item_only(void **state) {
-    struct cluster *c = *state;
-    const struct store_continuation work = {evaluate_late, NULL, reset_late_runs, c};
-    store__request_run_take(store, GID, ++c->next_token, work);
-    assert_int_equal(cluster_wait(c, c->next_token)->err, TC_OK);
 }
 
 static void deleting_a_replica_answers_its_queued_requests(void **state) {
@@ -250,17 +215,30 @@ static void keep_state(void *state) {
     (void)state;
 }
 
-static void work_that_outlasts_the_deadline_stops_pausing(void **state) {
-    struct cluster *c = *state;
-    const struct store_continuation work = {.run = compare_slowly, .drop = keep_state, .state = c};
+/* Run `ms` of comparisons, and check that no round holds more than a few of them. */
+static tc_err compare_for(struct cluster *c, store_handler *run, int ms) {
+    const struct store_continuation work = {.run = run, .drop = keep_state, .state = c};
     const uint64_t token = ++c->next_token;
-    int rounds = 0;
-    comparisons_left = STORE_PARKED_MS_MAX / 10 + 10;
+    comparisons_left = ms / 10;
     store__request_run_take(store, GID, token, work);
-    for (; cluster_peek(c, token) == NULL; rounds++)
+    while (cluster_peek(c, token) == NULL) {
+        const int before = comparisons_left;
         cluster_drain(c, &c->nodes[leader]);
-    assert_int_equal(cluster_peek(c, token)->err, TC_OK);
-    assert_true(rounds > 50);
+        assert_in_range(before - comparisons_left, 0, 3);
+    }
+    return cluster_peek(c, token)->err;
+}
+
+static void compare_after_a_result(struct store *s, uint64_t token, void *state) {
+    store__request_note_partial_result(s);
+    compare_slowly(s, token, state);
+}
+
+static void long_work_gets_more_time_but_keeps_pausing(void **state) {
+    const int late_ms = STORE_PARKED_MS_MAX + 100;
+    assert_int_equal(compare_for(*state, compare_slowly, late_ms), TC_OK);
+    assert_int_equal(compare_for(*state, compare_slowly, late_ms + STORE_GRACE_MS), TC_EBUSY);
+    assert_int_equal(compare_for(*state, compare_after_a_result, late_ms), TC_EBUSY);
 }
 
 /* Needs a turn in every round, until it expires. */
@@ -313,13 +291,12 @@ int turn_tests(void) {
     const struct CMUnitTest tests[] = {
         TEST(reads_of_another_table_pass_a_flood),
         TEST(queued_requests_expire_without_running),
-        TEST(a_late_request_keeps_the_thread_for_one_item_only),
         TEST(deleting_a_replica_answers_its_queued_requests),
         TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
         TEST(a_paused_condition_sees_a_change_of_the_item),
         TEST(a_condition_ends_although_the_item_keeps_changing),
         TEST(a_filter_that_runs_out_of_time_returns_its_rows),
-        TEST(work_that_outlasts_the_deadline_stops_pausing),
+        TEST(long_work_gets_more_time_but_keeps_pausing),
         cmocka_unit_test_setup_teardown(a_cold_read_does_not_wait_behind_paused_requests,
                                         setup_cold, index_teardown),
         TEST(overload_throttles_only_the_table_that_uses_the_time),
