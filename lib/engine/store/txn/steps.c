@@ -147,6 +147,17 @@ static tc_err admit_keys(const struct replica *r, const Tercet__Pb__TxnRequest *
     return TC_OK;
 }
 
+/* An attempt may send its actions separately. The first ones must not get the others throttled,
+ * because the same would happen to every retry. */
+static tc_err admit_write(struct replica *r, const Tercet__Pb__TxnRequest *req) {
+    if (r->txn.leader && memcmp(r->txn.leader->admitted_txid, req->txid.data, TXN_ID_BYTES) == 0)
+        return store__admit_room(r, /* deletes= */ false);
+    TC_TRY(store__admit_write(r, /* deletes= */ false));
+    if (req->step == TERCET__PB__TXN_STEP__TXN_PREPARE)
+        memcpy(store__txn_state(r)->admitted_txid, req->txid.data, TXN_ID_BYTES);
+    return TC_OK;
+}
+
 static tc_err admit_step(struct replica *r, const Tercet__Pb__TxnRequest *req) {
     bool writes = req->step == TERCET__PB__TXN_STEP__TXN_PREPARE ||
                   req->step == TERCET__PB__TXN_STEP__TXN_DECIDE;
@@ -155,8 +166,7 @@ static tc_err admit_step(struct replica *r, const Tercet__Pb__TxnRequest *req) {
         return req->step == TERCET__PB__TXN_STEP__TXN_SAME
                    ? store__admit_read(r, /* consistent= */ true)
                    : store__group_may_read(r);
-    tc_err err = writes ? store__admit_write(r, /* deletes= */ false)
-                        : store__admit_read(r, /* consistent= */ true);
+    tc_err err = writes ? admit_write(r, req) : store__admit_read(r, /* consistent= */ true);
     for (size_t i = 0; i < req->n_actions; i++)
         store__admit_note(r, req->actions[i], writes, err);
     return err;

@@ -33,6 +33,7 @@ struct store_txn {
         uint64_t last[STORE_TXN_BUCKETS];
     } watch;
     struct txn_recovery recovery;
+    uint8_t admitted_txid[TXN_ID_BYTES]; /* of the last PREPARE that was not throttled */
     uint64_t outcome_index;      /* no applied entry after this one has written an outcome */
     struct txn_closing *closing; /* NULL unless the table is being deleted; see close.h */
 };

@@ -73,8 +73,8 @@ static void install_global_indexes(void) {
     assert_int_equal(version, 1);
 }
 
-static tc_err prepare_puts(size_t count) {
-    static uint8_t id[TXN_ID_BYTES] = {1};
+static tc_err prepare_puts(uint8_t attempt, size_t count) {
+    uint8_t id[TXN_ID_BYTES] = {attempt};
     Tercet__Pb__ItemRequest actions[TXN_PARTS_MAX], *list[TXN_PARTS_MAX];
     Tercet__Pb__TxnRequest req = TERCET__PB__TXN_REQUEST__INIT;
     req.group_id = GID;
@@ -101,10 +101,24 @@ static tc_err prepare_puts(size_t count) {
 static bool transaction_with_many_index_keys_is_divided(void) {
     start();
     install_global_indexes();
-    const bool holds = prepare_puts(TXN_PARTS_MAX) == TC_ELIMIT;
-    assert_int_equal(prepare_puts(1), TC_OK);
+    const bool holds = prepare_puts(1, TXN_PARTS_MAX) == TC_ELIMIT;
+    assert_int_equal(prepare_puts(2, 1), TC_OK);
     stop();
     return holds;
+}
+
+static void a_divided_transaction_is_admitted_once(void **state) {
+    struct store_options options = index_options();
+    options.write_units = 1;
+    index_setup_with(state, &options);
+    cluster = *state;
+    set_level(3);
+    install_global_indexes();
+    assert_int_equal(prepare_puts(1, 1), TC_OK);
+    index_put(cluster, GID, item_json("o", 0, 400000)); /* uses up the burst capacity */
+    assert_int_equal(prepare_puts(1, 2), TC_OK);
+    assert_int_equal(prepare_puts(2, 1), TC_ETHROTTLED);
+    stop();
 }
 
 /* ---- the median */
@@ -209,6 +223,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         MUTANT_RULE("large-request-exhausts-scratch", transaction_with_many_index_keys_is_divided),
         MUTANT_RULE("size-split-at-middle-hash", median_halves_the_bytes_of_one_partition_key),
+        cmocka_unit_test(a_divided_transaction_is_admitted_once),
         cmocka_unit_test(a_search_continues_over_several_jobs),
         cmocka_unit_test(an_item_collection_is_indivisible),
         cmocka_unit_test(the_longest_split_key_needs_level_4),
