@@ -5,7 +5,6 @@
 #include "base/histogram.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "base/map_free.h"
 #include "base/minmax.h"
 #include "proto/arena.h"
 
@@ -44,6 +43,12 @@ static struct series *series_new(uint64_t since_s) {
     return s;
 }
 
+static void series_free(struct series *s) {
+    for (size_t i = 0; i < TRAFFIC_PERIODS; i++)
+        traffic_ring_deinit(&s->rings[i]);
+    free(s);
+}
+
 static void series_flush(struct series *s) {
     for (size_t i = 0; s->current.start_s != 0 && i < TRAFFIC_PERIODS; i++)
         traffic_ring_add(&s->rings[i], &s->current);
@@ -73,8 +78,12 @@ struct traffic *traffic_new(uint64_t mono_ms) {
 void traffic_free(struct traffic *t) {
     if (t == NULL)
         return;
-    tc_map_free_all(&t->by_key);
-    free(t->total);
+    struct tc_slice key;
+    void *series;
+    for (size_t at = 0; tc_map_next(&t->by_key, &at, &key, &series);)
+        series_free(series);
+    tc_map_deinit(&t->by_key);
+    series_free(t->total);
     pthread_mutex_destroy(&t->lock);
     free(t);
 }
@@ -102,7 +111,7 @@ static bool make_room(struct traffic *t, uint64_t now_s, uint64_t idle_s) {
         return false;
     t->lost_s = max_u64(t->lost_s, used_s);
     tc_list_remove(&oldest->link);
-    free(tc_map_del(&t->by_key, tc_slice(oldest->key, oldest->key_len)));
+    series_free(tc_map_del(&t->by_key, tc_slice(oldest->key, oldest->key_len)));
     return true;
 }
 

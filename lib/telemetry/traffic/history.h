@@ -4,9 +4,10 @@
  * moves that step into the rings. The history therefore needs no timer, and costs nothing while the
  * router is idle.
  *
- * A series takes 148 KiB. When all are in use, a new table replaces the least recently used one if
- * that is idle, and otherwise counts only in the total. Reading a table always gives it a series,
- * so a table that is being watched is recorded however many others are active.
+ * A series grows with use from 4 to about 150 KiB. When all are in use, a new table replaces the
+ * least recently used one if that is idle, and otherwise counts only in the total. Reading a table
+ * always gives it a series, so a table that is being watched is recorded however many others are
+ * active.
  *
  * All functions except traffic_new and traffic_free are thread-safe. None reads a clock. */
 #ifndef TC_TELEMETRY_TRAFFIC_HISTORY_H

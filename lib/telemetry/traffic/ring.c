@@ -1,5 +1,6 @@
 #include "telemetry/traffic/ring.h"
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/histogram.h"
 #include "base/minmax.h"
@@ -20,6 +21,11 @@ const struct traffic_period *traffic_period_find(uint64_t minutes) {
     return NULL;
 }
 
+void traffic_ring_deinit(struct traffic_ring *r) {
+    for (size_t i = 0; i < TRAFFIC_RING_STEPS; i++)
+        free(r->steps[i]);
+}
+
 struct traffic_span traffic_ring_span(const struct traffic_ring *r, uint64_t now_s,
                                       uint32_t minutes) {
     const uint64_t length_s = (uint64_t)minutes * 60, last_s = now_s - now_s % r->step_s;
@@ -33,7 +39,10 @@ static size_t slot_of(const struct traffic_ring *r, uint64_t time_s) {
 
 void traffic_ring_add(struct traffic_ring *r, const struct traffic_step *step) {
     const uint64_t start_s = step->start_s - step->start_s % r->step_s;
-    struct traffic_step *sum = &r->steps[slot_of(r, start_s)];
+    const size_t slot = slot_of(r, start_s);
+    if (r->steps[slot] == NULL)
+        r->steps[slot] = tc_calloc(1, sizeof *step);
+    struct traffic_step *sum = r->steps[slot];
     if (sum->start_s != start_s)
         *sum = (struct traffic_step){.start_s = start_s};
     for (size_t i = 0; i < TRAFFIC_COUNTERS; i++)
@@ -44,8 +53,8 @@ void traffic_ring_add(struct traffic_ring *r, const struct traffic_step *step) {
 
 const struct traffic_step *traffic_ring_at(const struct traffic_ring *r, uint64_t start_s) {
     static const struct traffic_step idle;
-    const struct traffic_step *step = &r->steps[slot_of(r, start_s)];
-    return step->start_s == start_s ? step : &idle;
+    const struct traffic_step *step = r->steps[slot_of(r, start_s)];
+    return step && step->start_s == start_s ? step : &idle;
 }
 
 static Tercet__Pb__TrafficStep *export_step(const struct traffic_step *step,

@@ -41,7 +41,7 @@ struct traffic_step {
 /* A ring that is zero except for `step_s` is empty. */
 struct traffic_ring {
     uint32_t step_s;
-    struct traffic_step steps[TRAFFIC_RING_STEPS];
+    struct traffic_step *steps[TRAFFIC_RING_STEPS]; /* each is allocated on first use */
 };
 
 /* The start times of the first and the last step of a period. */
@@ -53,6 +53,7 @@ struct traffic_span {
 /* Return NULL if no period has this length. */
 const struct traffic_period *traffic_period_find(uint64_t minutes);
 
+void traffic_ring_deinit(struct traffic_ring *r);
 /* Return the steps that overlap the last `minutes`, which must fit in the ring. */
 struct traffic_span traffic_ring_span(const struct traffic_ring *r, uint64_t now_s,
                                       uint32_t minutes);

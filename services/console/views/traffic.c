@@ -143,6 +143,8 @@ static tc_err report(struct view *v, const char *table, const char *index) {
                          "have been upgraded.");
     merge_steps(m, routers, period);
     emit_merged(m, routers);
+    traffic_ring_deinit(&m->steps);
+    traffic_ring_deinit(&m->windows);
     return TC_OK;
 }
 

@@ -121,6 +121,7 @@ static void merged_quantiles_weigh_routers_by_their_requests(void **state) {
                  p99_us = traffic_step_latency_us(step, 0.99);
     assert_true(p50_us > 750 && p50_us < 1250);
     assert_true(p99_us > 375000 && p99_us < 625000);
+    traffic_ring_deinit(&ring);
 }
 
 static void merge_ignores_what_it_does_not_know(void **state) {
@@ -137,6 +138,7 @@ static void merge_ignores_what_it_does_not_know(void **state) {
     Tercet__Pb__TrafficStep same_slot = {.start_s = START_S + UINT64_C(10) * TRAFFIC_RING_STEPS};
     traffic_ring_merge(&ring, span, 0, (Tercet__Pb__TrafficStep *[]){&step, &same_slot}, 2);
     assert_int_equal(traffic_ring_at(&ring, START_S)->counts[TRAFFIC_REQUESTS], 7);
+    traffic_ring_deinit(&ring);
 }
 
 static void reasons_have_the_names_of_dynamodb(void **state) {
