@@ -13,6 +13,7 @@ thirds. A series is flat if its median in the last third exceeds that in the fir
   p99 of each operation     100 % plus 5 ms        open files of each daemon    10 % plus 4
   disk use per live byte    15 %
 
+Memory excludes the pages of program files, whose eviction would hide growth.
 Live bytes are the sizes of the permanent tables and indexes in both regions. The archive keeps bundles for a fixed hour after their last use, so they
 are plotted separately, and judged only after a warm-up of at least 90 minutes.
 
@@ -61,7 +62,7 @@ def sample_daemons(load: Load, sample: Json) -> None:
         for node, daemon in region.daemons.items():
             name, process = f"{region.name}/{node}", pathlib.Path(f"/proc/{daemon['pid']}")
             try:
-                sample["memory_mib"][name] = round(int((process / "status").read_text().split("VmRSS:")[1].split()[0]) / 1024, 1)
+                sample["memory_mib"][name] = round(int((process / "status").read_text().split("RssAnon:")[1].split()[0]) / 1024, 1)
                 sample["files"][name] = len(os.listdir(process / "fd"))
             except (OSError, IndexError):
                 sample["failures"].append(f"{name} has exited")

@@ -50,7 +50,7 @@ def latencies(samples: list[Json], percent: int) -> Series:
 
 def panels_of(samples: list[Json]) -> list[Panel]:
     return [Panel("Latency, p50 (ms)", 0.5, 0.5, latencies(samples, 50)), Panel("Latency, p99 (ms)", 1, 5, latencies(samples, 99)),
-            Panel("Resident memory of each daemon (MiB)", 0.1, 4, means(samples, "memory_mib")),
+            Panel("Anonymous memory of each daemon (MiB)", 0.1, 4, means(samples, "memory_mib")),
             Panel("Open files of each daemon", 0.1, 4, means(samples, "files")),
             Panel("Stores: bytes on disk per live byte", 0.15, 0, means(samples, "stores")),
             Panel("Archive: bytes per live byte", 0.15, 0, means(samples, "archive"))]
