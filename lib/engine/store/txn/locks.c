@@ -156,6 +156,7 @@ void store__txn_free(struct replica *r) {
     if (r->txn.leader == NULL)
         return;
     clear_locks(r->txn.leader);
+    tc_map_deinit(&r->txn.leader->admitted);
     store__txn_close_free(r->txn.leader);
     txn_fencing_deinit(&r->txn.leader->passes);
     txn_recovery_deinit(&r->txn.leader->recovery);

@@ -197,6 +197,7 @@ static void run_recovery(struct replica *r, uint64_t now_ns) {
     struct store_txn *t = store__txn_state(r);
     if (!TC_MUTANT("token-never-expires"))
         txn_fencing_tick(&t->passes, now_ns);
+    store__txn_expire_admitted(t, now_ns);
     struct txn_recovery_event ev = {.type = TXN_RECOVERY_EV_TICK,
                                     .now_ns = now_ns,
                                     .applied_hlc_ns = r->group.time.last_write_ns};

@@ -16,6 +16,11 @@
 #include "engine/store/txn/txn.h"
 #include "proto/bytes.h"
 
+enum {
+    /* By this time, recovery has fenced an attempt whose first lock is still held. */
+    ADMITTED_MS = 2 * TXN_RECOVERY_LOCK_AGE_MS,
+};
+
 /* ---- responses */
 
 void *store__txn_scratch(const struct txn_op *op, size_t count, size_t size) {
@@ -150,12 +155,25 @@ static tc_err admit_keys(const struct replica *r, const Tercet__Pb__TxnRequest *
 /* An attempt may send its actions separately. The first ones must not get the others throttled,
  * because the same would happen to every retry. */
 static tc_err admit_write(struct replica *r, const Tercet__Pb__TxnRequest *req) {
-    if (r->txn.leader && memcmp(r->txn.leader->admitted_txid, req->txid.data, TXN_ID_BYTES) == 0)
+    if (r->txn.leader && tc_map_get(&r->txn.leader->admitted, proto_slice(req->txid)))
         return store__admit_room(r, /* deletes= */ false);
     TC_TRY(store__admit_write(r, /* deletes= */ false));
-    if (req->step == TERCET__PB__TXN_STEP__TXN_PREPARE)
-        memcpy(store__txn_state(r)->admitted_txid, req->txid.data, TXN_ID_BYTES);
+    if (req->step == TERCET__PB__TXN_STEP__TXN_PREPARE && req->n_actions == 1) {
+        const uint64_t until_ns = store__now_ns(r->store) + (uint64_t)ADMITTED_MS * STORE_MS_NS;
+        (void)tc_map_put(&store__txn_state(r)->admitted, proto_slice(req->txid),
+                         (void *)(uintptr_t)until_ns);
+    }
     return TC_OK;
+}
+
+void store__txn_expire_admitted(struct store_txn *t, uint64_t now_ns) {
+    struct tc_slice txid;
+    void *until_ns;
+    for (size_t at = 0; tc_map_next(&t->admitted, &at, &txid, &until_ns);)
+        if ((uintptr_t)until_ns <= now_ns)
+            (void)tc_map_del(&t->admitted, txid);
+    if (t->admitted.count == 0)
+        tc_map_deinit(&t->admitted);
 }
 
 static tc_err admit_step(struct replica *r, const Tercet__Pb__TxnRequest *req) {

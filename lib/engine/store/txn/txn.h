@@ -33,7 +33,7 @@ struct store_txn {
         uint64_t last[STORE_TXN_BUCKETS];
     } watch;
     struct txn_recovery recovery;
-    uint8_t admitted_txid[TXN_ID_BYTES]; /* of the last PREPARE that was not throttled */
+    struct tc_map admitted;      /* txid -> time until which its steps are not throttled */
     uint64_t outcome_index;      /* no applied entry after this one has written an outcome */
     struct txn_closing *closing; /* NULL unless the table is being deleted; see close.h */
 };
@@ -80,6 +80,11 @@ enum txn_visibility store__txn_visibility(struct replica *r, struct tc_slice key
                                           struct txn_lock *ret_lock, uint64_t *ret_index);
 /* Update the state after a mutation was applied. r->txn.leader must not be NULL. */
 void store__txn_applied(struct replica *r, const struct entry_mutation *m, uint64_t index);
+
+/* ---- steps.c */
+
+/* Forget the admitted attempts that must have ended. */
+void store__txn_expire_admitted(struct store_txn *t, uint64_t now_ns);
 
 /* ---- entry.c: one entry with any number of items */
 

@@ -115,9 +115,14 @@ static void a_divided_transaction_is_admitted_once(void **state) {
     set_level(3);
     install_global_indexes();
     assert_int_equal(prepare_puts(1, 1), TC_OK);
+    for (uint8_t other = 10; other < 50; other++) /* admitted, although they meet the lock */
+        assert_int_equal(prepare_puts(other, 1), TC_OK);
     index_put(cluster, GID, item_json("o", 0, 400000)); /* uses up the burst capacity */
     assert_int_equal(prepare_puts(1, 2), TC_OK);
     assert_int_equal(prepare_puts(2, 1), TC_ETHROTTLED);
+    cluster_run(cluster, 7000);
+    index_put(cluster, GID, item_json("o", 0, 400000));
+    assert_int_equal(prepare_puts(1, 1), TC_ETHROTTLED); /* the attempt is forgotten */
     stop();
 }
 
