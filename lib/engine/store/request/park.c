@@ -322,8 +322,8 @@ void store__request_progress(struct store *s) {
     btree_waiter_unpin(&s->request.running->waiter.base);
 }
 
-void store__request_note_partial_result(struct store *s) {
-    s->request.running->has_partial_result = true;
+void store__request_note_partial_result(struct store *s, bool has_result) {
+    s->request.running->has_partial_result = has_result;
 }
 
 void store__request_extend(struct store *s) {

@@ -8,8 +8,9 @@
  * continuation instead.
  *
  * A request is rejected with TC_EBUSY if it would exceed a limit below, or after
- * STORE_PARKED_MS_MAX. That is shorter than a router's attempt, and far shorter than the time for
- * which request ids are kept, so a parked write cannot outlive the record of its own retry.
+ * STORE_PARKED_MS_MAX. Even with STORE_GRACE_MS, that is shorter than a router's attempt, and far
+ * shorter than the time for which request ids are kept, so a parked write cannot outlive the record
+ * of its own retry.
  */
 #ifndef TC_ENGINE_STORE_REQUEST_PARK_H
 #define TC_ENGINE_STORE_REQUEST_PARK_H
@@ -77,8 +78,8 @@ struct tc_buf *store__request_memo(struct store *s, struct tc_slice key);
 void store__request_continue_take(struct store *s, struct store_continuation next);
 /* Unpin the pages that the request has read so far, because it has moved on. */
 void store__request_progress(struct store *s);
-/* Record that the request can respond with what it has when it expires. */
-void store__request_note_partial_result(struct store *s);
+/* Record whether the request can respond with what it has when it expires. */
+void store__request_note_partial_result(struct store *s, bool has_result);
 /* Give a parked request another STORE_PARKED_MS_MAX. */
 void store__request_extend(struct store *s);
 void store__request_read_ahead(struct store *s, uint32_t pages);

@@ -118,14 +118,17 @@ static void drop_scan(void *state) {
     free(p);
 }
 
+/* Within a filter, any row justifies a page, because a retry would evaluate it no faster. */
+static uint64_t passed_min_at_expiry(const struct store_scan *scan) {
+    return scan->page.scanned > 0 && scan->compared.len > 0 ? 0 : SPARSE_ROWS_EXPIRED_MIN;
+}
+
 static void expire_scan(struct store *s, uint64_t token, void *state) {
     struct paused_scan *p = state;
     if (!proto_checksum_verify(p->req))
         store__reply(s, token, TC_ECORRUPT, NULL);
-    else if (p->scan.page.scanned > 0 && p->scan.compared.len > 0)
-        cut_short(s, token, &p->scan, 0); /* a retry would evaluate the filter no faster */
     else
-        cut_short(s, token, &p->scan, SPARSE_ROWS_EXPIRED_MIN);
+        cut_short(s, token, &p->scan, passed_min_at_expiry(&p->scan));
 }
 
 static void resume_scan(struct store *s, uint64_t token, void *state) {
@@ -143,6 +146,7 @@ static void resume_scan(struct store *s, uint64_t token, void *state) {
 static void pause_scan(struct store *s, struct paused_scan *p) {
     struct store_continuation next = {
         .run = resume_scan, .expire = expire_scan, .drop = drop_scan, .state = p};
+    store__request_note_partial_result(s, may_end_early(&p->scan, passed_min_at_expiry(&p->scan)));
     store__request_continue_take(s, next);
 }
 

@@ -8,7 +8,6 @@
 #include "engine/store/replica/read.h"
 #include "engine/store/replica/reading.h"
 #include "engine/store/request/condition.h"
-#include "engine/store/request/park.h"
 
 /* Work is measured in bytes, so that a scan pauses at the same rows in every run. */
 enum {
@@ -118,8 +117,7 @@ static tc_err evaluate(struct store_scan *scan, struct tc_slice key, struct tc_s
     if (fetches(scan))
         p->fetch_bytes +=
             capacity_units(item_size_bytes(item), CAPACITY_READ_BYTES) * CAPACITY_READ_BYTES;
-    if (p->scanned++ == 0)
-        store__request_note_partial_result(scan->r->store);
+    p->scanned++;
     p->bytes += item_size_bytes(tc_buf_slice(&scan->row));
     scan->work +=
         (ROW_WORK + item.len) * (1 + (req->filter.len + req->projection.len) / PROGRAM_BYTES);

@@ -2,6 +2,7 @@
  * comparison. */
 #include "index_fixture.h"
 
+#include "base/assert.h"
 #include "core/expr/expr.h"
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
@@ -230,7 +231,7 @@ static tc_err compare_for(struct cluster *c, store_handler *run, int ms) {
 }
 
 static void compare_after_a_result(struct store *s, uint64_t token, void *state) {
-    store__request_note_partial_result(s);
+    store__request_note_partial_result(s, /* has_result= */ true);
     compare_slowly(s, token, state);
 }
 
@@ -239,6 +240,31 @@ static void long_work_gets_more_time_but_keeps_pausing(void **state) {
     assert_int_equal(compare_for(*state, compare_slowly, late_ms), TC_OK);
     assert_int_equal(compare_for(*state, compare_slowly, late_ms + STORE_GRACE_MS), TC_EBUSY);
     assert_int_equal(compare_for(*state, compare_after_a_result, late_ms), TC_EBUSY);
+}
+
+static uint64_t slow_in_requests_ns(struct tc_clock *clock) {
+    struct sim_clock *sim = TC_CONTAINER(clock, struct sim_clock, clock);
+    if (store->schedule.time.depth > 0)
+        sim->now_ns += UINT64_C(10) * STORE_MS_NS;
+    return sim->now_ns;
+}
+
+static void a_slow_scan_with_too_few_rows_for_a_page_gets_more_time(void **state) {
+    struct cluster *c = *state;
+    Tercet__Pb__RangeRequest req = TERCET__PB__RANGE_REQUEST__INIT;
+    req.group_id = GID;
+    for (int key = 2; key < FLOOD; key++)
+        cluster_put(c, key, "more");
+    store_range_request(store, ++c->next_token, &req);
+    const struct sim_clock start = c->clock;
+    c->clock.clock.mono_ns = slow_in_requests_ns;
+    while (c->clock.now_ns < start.now_ns + UINT64_C(1400) * STORE_MS_NS) {
+        cluster_drain(c, &c->nodes[leader]);
+        assert_null(cluster_peek(c, c->next_token));
+    }
+    c->clock = start;
+    c->clock.now_ns += (uint64_t)STORE_PARKED_MS_MAX * STORE_MS_NS;
+    assert_int_equal(cluster_wait(c, c->next_token)->err, TC_OK);
 }
 
 /* Needs a turn in every round, until it expires. */
@@ -296,6 +322,7 @@ int turn_tests(void) {
         TEST(a_paused_condition_sees_a_change_of_the_item),
         TEST(a_condition_ends_although_the_item_keeps_changing),
         TEST(a_filter_that_runs_out_of_time_returns_its_rows),
+        TEST(a_slow_scan_with_too_few_rows_for_a_page_gets_more_time),
         TEST(long_work_gets_more_time_but_keeps_pausing),
         cmocka_unit_test_setup_teardown(a_cold_read_does_not_wait_behind_paused_requests,
                                         setup_cold, index_teardown),
