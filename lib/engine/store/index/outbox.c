@@ -57,6 +57,7 @@ static void end_term(struct store_outbox *o) {
     o->out = NULL;                      /* its result will be ignored */
     store__delivery_free(o->delivered); /* its rows will be sent again */
     o->delivered = NULL;
+    store__replaced_clear(&o->replaced);
     store__backfill_end(o);
     store__index_waits_end(o->r->store, &o->waits);
 }
@@ -132,6 +133,8 @@ void store__outbox_free(struct replica *r) {
 
 void store__outbox_applied(struct replica *r) {
     struct store_outbox *o = r->index.outbox;
+    if (r->data.aux.outbox_count == 0)
+        store__replaced_clear(&o->replaced);
     if (o->term == 0 || !has_work(o))
         return;
     if (o->rejections == 0)
@@ -249,7 +252,8 @@ static tc_err add_pending(struct store_outbox *o, struct delivery *d, struct tc_
     tc_buf_append_slice(copy, value);
     TC_TRY(index_outbox_key_decode(key, &base_key));
     TC_TRY(index_outbox_decode(tc_buf_slice(copy), &pending));
-    if (o->delivered && store__delivery_covers(o->delivered, key, pending.hlc_ns))
+    if (store__replaced_has(&o->replaced, key, pending.hlc_ns) ||
+        (o->delivered && store__delivery_covers(o->delivered, key, pending.hlc_ns)))
         return TC_OK;
     probe_deleted_indexes(schema, &pending);
     TC_TRY(store__read_applied(o->r, base_key, &item));
@@ -330,6 +334,7 @@ static void restart_scan(struct store_outbox *o) {
 /* Collect the next rows, wrapping around to the first row after the last. */
 static tc_err collect_round(struct store_outbox *o, struct delivery *d) {
     bool at_start = o->after.len == 0;
+    store__replaced_prune(&o->replaced, &o->r->data.overlay);
     TC_TRY(collect_batch(o, d));
     if (d->owner_count > 0)
         return TC_OK;
@@ -351,7 +356,7 @@ static void send_batch(struct store_outbox *o, uint64_t now_ns) {
                                        "an outbox row, an item or their page is damaged");
         return;
     }
-    if (d->owner_count == 0) { /* all remaining rows have pending deletions */
+    if (d->owner_count == 0) { /* all remaining rows are delivered */
         o->wait_ns = now_ns + STORE_OUTBOX_AGAIN_MS * STORE_MS_NS;
     } else {
         tc_buf_clear(&o->after);
@@ -441,8 +446,11 @@ static void delete_delivered_rows(struct replica *r, const struct delivery *d) {
     if (count > 0)
         store__task_progress(&attempt);
     (void)store__task_end(&attempt);
+    store__replaced_add(&r->index.outbox->replaced, d);
     if (count > 0 && store__outbox_propose(r, mutations, count, &index) == TC_OK)
         r->store->counters.outbox_paid += count;
+    else if (count > 0 && r->index.outbox->rejections == 0) /* the log may be full for long */
+        r->index.outbox->wait_ns = store__now_ns(r->store) + store__outbox_backoff_ns(r->store, 0);
 }
 
 void store__outbox_settle(struct replica *r) {

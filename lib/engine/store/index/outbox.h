@@ -20,6 +20,7 @@
 #include "engine/store/index/backfill.h"
 #include "engine/store/index/delivery.h"
 #include "engine/store/index/index_wait.h"
+#include "engine/store/index/replaced.h"
 
 enum {
     STORE_OUTBOX_ITEMS_MAX = 64, /* per batch; one entry deletes their outbox rows */
@@ -46,6 +47,7 @@ struct store_outbox {
     uint64_t round_ns;          /* the same for the current scan */
     uint64_t ahead_ns; /* a row's hybrid time that is in the future because of a wrong clock */
     uint64_t ahead_since_ns; /* when that time was first seen */
+    struct store_replaced replaced;
     struct store_backfill backfill;
     struct store_index_waits waits;
 };

@@ -205,6 +205,65 @@ static void a_batch_waits_for_a_proposed_write(void **state) {
     assert_true(has_response(c, proposed));
 }
 
+/* Accept all batches for WAIT_MS, and return their number. */
+static int count_batches(struct cluster *c) {
+    int count = 0;
+    for (int ms = 0; ms < WAIT_MS; ms++, cluster_run(c, 1)) {
+        count += held.rows > 0;
+        if (held.rows > 0)
+            respond_to_held_rows(c, TC_OK);
+    }
+    return count;
+}
+
+static void set_disk_latency(struct cluster *c, uint32_t ms) {
+    for (int n = 0; n < NODES; n++)
+        c->nodes[n].disk_ms = ms;
+}
+
+static void a_row_with_a_pending_overwrite_is_sent_once(void **state) {
+    struct cluster *c = *state;
+    start_fake_index(c);
+    (void)send_put(c, ROW("a", "q"));
+    wait_for_rows(c);
+    (void)send_put(c, ROW("b", "q"));
+    cluster_run(c, 8);
+    set_disk_latency(c, WAIT_MS + 10);
+    (void)send_put(c, ROW("a", "r"));
+    (void)send_put(c, ROW("b", "r"));
+    assert_int_equal(count_batches(c), 2); /* the first writes of a and b */
+    set_disk_latency(c, 0);
+    assert_in_range(count_batches(c), 1, 2);
+    assert_int_equal(store__find(held.from->store, GID)->data.aux.outbox_count, 0);
+}
+
+static void a_row_is_not_resent_between_its_deletion_and_the_next_write(void **state) {
+    struct cluster *c = *state;
+    start_fake_index(c);
+    (void)send_put(c, ROW("a", "q"));
+    wait_for_rows(c);
+    set_disk_latency(c, WAIT_MS + 10);
+    respond_to_held_rows(c, TC_OK);
+    (void)send_put(c, ROW("a", "r"));
+    assert_int_equal(count_batches(c), 0);
+    set_disk_latency(c, 0);
+    assert_int_equal(count_batches(c), 1);
+}
+
+static void a_log_without_room_for_the_deletion_causes_a_backoff(void **state) {
+    struct cluster *c = *state;
+    start_fake_index(c);
+    (void)send_put(c, ROW("a", "q"));
+    wait_for_rows(c);
+    struct store *s = held.from->store;
+    s->runtime.queue_max_bytes = 0;
+    assert_in_range(count_batches(c), 1, 3);
+    s->runtime.queue_max_bytes = 1 << 20;
+    cluster_run(c, WAIT_MS);
+    assert_int_equal(count_batches(c), 1);
+    assert_int_equal(store__find(s, GID)->data.aux.outbox_count, 0);
+}
+
 int index_wait_tests(void);
 
 int index_wait_tests(void) {
@@ -217,6 +276,9 @@ int index_wait_tests(void) {
         INDEX_WAIT_TEST(dropping_the_index_ends_the_wait),
         INDEX_WAIT_TEST(deletions_wait_for_the_next_write_or_a_timeout),
         INDEX_WAIT_TEST(a_batch_waits_for_a_proposed_write),
+        INDEX_WAIT_TEST(a_row_with_a_pending_overwrite_is_sent_once),
+        INDEX_WAIT_TEST(a_row_is_not_resent_between_its_deletion_and_the_next_write),
+        INDEX_WAIT_TEST(a_log_without_room_for_the_deletion_causes_a_backoff),
         INDEX_WAIT_TEST(a_zero_timeout_disables_the_wait),
     };
     return cmocka_run_group_tests_name("index wait", tests, NULL, NULL);
