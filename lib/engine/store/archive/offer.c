@@ -13,6 +13,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/log.h"
 #include "engine/store/group/log_fetch.h"
+#include "engine/store/runtime/wire.h"
 
 #include <stdlib.h>
 
@@ -131,17 +132,6 @@ bool store__offer_entries(struct replica *r, struct store_offer *offer) {
     return true;
 }
 
-static void fill_entry(const struct paxos_entry *e, Tercet__Pb__LogEntry *to) {
-    tercet__pb__log_entry__init(to);
-    to->index = e->index;
-    to->ballot = e->ballot;
-    to->chain = e->chain;
-    to->type = e->type;
-    to->body_crc = e->body_crc;
-    to->body_len = e->body_len;
-    to->body = proto_bytes(tc_blob_slice(e->body));
-}
-
 /* Two concatenated messages decode as one that has the fields of both. */
 void store_offer_pack(struct store_offer *offer) {
     if (offer->entry_count == 0)
@@ -152,7 +142,8 @@ void store_offer_pack(struct store_offer *offer) {
     o.entries = tc_calloc(o.n_entries, sizeof(Tercet__Pb__LogEntry *));
     for (size_t i = 0; i < o.n_entries; i++) {
         o.entries[i] = &entries[i];
-        fill_entry(&offer->entries[i], &entries[i]);
+        store__wire_put_entry(&entries[i], &offer->entries[i]);
+        entries[i].flags = 0; /* they describe only the local copy */
     }
     proto_append(&offer->packed, &o.base);
     for (size_t i = 0; i < o.n_entries; i++)

@@ -46,7 +46,7 @@ uint32_t store__wire_crc(const Tercet__Pb__PaxosMessage *m) {
 
 /* ---- encoding */
 
-static void put_entry(Tercet__Pb__LogEntry *to, const struct paxos_entry *e) {
+void store__wire_put_entry(Tercet__Pb__LogEntry *to, const struct paxos_entry *e) {
     *to = (Tercet__Pb__LogEntry)TERCET__PB__LOG_ENTRY__INIT;
     to->index = e->index;
     to->ballot = e->ballot;
@@ -88,7 +88,7 @@ void store__wire_out_init(struct store_wire_out *out, const struct store_wire_en
     out->pb.to_store = proto_bytes(tc_slice(ends->to_store, WIRE_UUID_BYTES));
     put_fields(&out->pb, msg);
     for (size_t i = 0; i < msg->entry_count; i++) {
-        put_entry(&out->entries[i], &msg->entries[i]);
+        store__wire_put_entry(&out->entries[i], &msg->entries[i]);
         out->pointers[i] = &out->entries[i];
     }
     out->pb.entries = out->pointers;

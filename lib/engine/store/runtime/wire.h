@@ -43,6 +43,8 @@ struct store_wire_out {
     struct tc_buf config;
 };
 
+/* Fill in `to`, which borrows the body of `e`. */
+void store__wire_put_entry(Tercet__Pb__LogEntry *to, const struct paxos_entry *e);
 /* Fill in `out` from `msg`. Each entry of `msg` must carry its body, or be empty or FAULTY. The
  * bodies are borrowed, and `ends` and `msg` must outlive `out`. */
 void store__wire_out_init(struct store_wire_out *out, const struct store_wire_ends *ends,
