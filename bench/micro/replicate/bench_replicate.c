@@ -222,7 +222,8 @@ static void put_item(struct bench *b, int node, size_t group) {
     req.item = (ProtobufCBinaryData){.len = b->item.len, .data = b->item.data};
     req.request_id = (ProtobufCBinaryData){.len = sizeof id, .data = (uint8_t *)id};
     b->outstanding++;
-    store_item_request(b->nodes[node].store, group, &req);
+    store_item_request_take(b->nodes[node].store, group,
+                            (Tercet__Pb__ItemRequest *)proto_dup(&req.base));
     tc_buf_deinit(&key);
     tc_buf_deinit(&value);
 }

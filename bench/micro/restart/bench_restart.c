@@ -10,6 +10,7 @@
 #include "core/key/key.h"
 #include "engine/store/store.h"
 #include "env/posix/posix.h"
+#include "proto/bytes.h"
 
 #include <malloc.h>
 #include <stdio.h>
@@ -152,7 +153,7 @@ static void put_item(struct bench *b, const struct tc_buf *item) {
     req.key = (ProtobufCBinaryData){.len = key.len, .data = key.data};
     req.item = (ProtobufCBinaryData){.len = item->len, .data = item->data};
     req.request_id = (ProtobufCBinaryData){.len = sizeof id, .data = (uint8_t *)id};
-    store_item_request(b->store, n, &req);
+    store_item_request_take(b->store, n, (Tercet__Pb__ItemRequest *)proto_dup(&req.base));
     tc_buf_deinit(&key);
     tc_buf_deinit(&value);
 }

@@ -5,10 +5,6 @@
 
 #include "engine/store/store.h"
 
-/* Like store_item_request, but the store frees the unpacked request, possibly before it returns.
- * A request that has to wait is then not copied. */
-void store_item_request_take(struct store *s, uint64_t token, Tercet__Pb__ItemRequest *req);
-
 struct store_parked_token {
     uint64_t token;
     bool is_queued; /* it has not started */

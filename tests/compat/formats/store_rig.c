@@ -2,6 +2,7 @@
 
 #include "core/item/item.h"
 #include "core/key/key.h"
+#include "proto/bytes.h"
 
 #include <stdio.h>
 
@@ -74,7 +75,7 @@ void rig_run(struct rig *r, uint64_t ms) {
 
 static tc_err run_request(struct rig *r, const Tercet__Pb__ItemRequest *req) {
     r->replied = false;
-    store_item_request(r->store, 1, req);
+    store_item_request_take(r->store, 1, (Tercet__Pb__ItemRequest *)proto_dup(&req->base));
     for (int i = 0; i < 1000 && !r->replied; i++)
         rig_step(r);
     assert_true(r->replied);

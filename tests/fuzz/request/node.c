@@ -98,7 +98,8 @@ static void send_to_store(const struct pending *p) {
         c->request.item.group_id = c->table_id;
         c->request.item.request_id = id;
         proto_checksum_readdress(&c->request.item.base);
-        store_item_request(node.store, p->token, &c->request.item);
+        store_item_request_take(node.store, p->token,
+                                (Tercet__Pb__ItemRequest *)proto_dup(&c->request.item.base));
         break;
     case ROUTE_RANGE:
         c->request.range.group_id = c->table_id;

@@ -195,16 +195,6 @@ tc_err store_offer_next(struct store *s, struct store_offer *ret_offer) {
     return TC_EEND;
 }
 
-tc_err store_segment_next(struct store *s, struct tc_buf *out, uint64_t *ret_group_id) {
-    struct store_offer offer;
-    TC_TRY(store_offer_next(s, &offer));
-    store_offer_pack(&offer);
-    tc_buf_append_slice(out, tc_buf_slice(&offer.packed));
-    tc_buf_deinit(&offer.packed);
-    *ret_group_id = offer.group_id;
-    return TC_OK;
-}
-
 bool store_segment_is_short(const struct store *s, uint64_t group_id) {
     const struct replica *r = store__find(s, group_id);
     return r != NULL && r->archive.offered && r->archive.is_short;

@@ -10,7 +10,7 @@
 
 #include "engine/store/store_private.h"
 
-/* Queue the replica so that store_segment_next checks whether the replica has entries or chain
+/* Queue the replica so that store_offer_next checks whether the replica has entries or chain
  * hashes for the archiver. */
 void store__archive_schedule(struct replica *r, uint64_t now_ns);
 /* Return true if this leader has committed writes that are not archived yet, or cannot rule that

@@ -25,7 +25,6 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/serve/handlers.h"
 #include "engine/store/serve/locked_read.h"
-#include "engine/store/store_parked.h"
 #include "engine/store/txn/txn.h"
 #include "engine/wal/fetch.h"
 #include "proto/bytes.h"
@@ -314,8 +313,4 @@ void store__serve_item(struct store *s, uint64_t token, void *request) {
 
 void store_item_request_take(struct store *s, uint64_t token, Tercet__Pb__ItemRequest *req) {
     store__request_run_message_take(s, req->group_id, token, store__serve_item, &req->base);
-}
-
-void store_item_request(struct store *s, uint64_t token, const Tercet__Pb__ItemRequest *req) {
-    store__request_run(s, req->group_id, token, store__serve_item, &req->base);
 }

@@ -7,6 +7,7 @@
 #include "sim/store/world.h"
 
 #include "base/assert.h"
+#include "proto/bytes.h"
 
 #define ORACLE_TOKEN ((uint64_t)1 << 62)
 
@@ -80,5 +81,6 @@ void world_oracle_send(struct world_node *n, uint32_t group, uint32_t k) {
     req.consistent = true;
     req.key = (ProtobufCBinaryData){.len = key->len, .data = key->data};
     world_node_set_clock(n);
-    store_item_request(n->store, ORACLE_TOKEN | k * WORLD_GROUPS_MAX | group, &req);
+    store_item_request_take(n->store, ORACLE_TOKEN | k * WORLD_GROUPS_MAX | group,
+                            (Tercet__Pb__ItemRequest *)proto_dup(&req.base));
 }

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/probe.h"
+#include "engine/store/store_offer.h"
 
 #include <stdlib.h>
 
@@ -26,22 +27,20 @@ static void report_offer_lost(struct world *w, uint32_t node, uint64_t life, uin
 
 void world_archive_offers(struct world_node *n) {
     struct world *w = n->w;
-    struct tc_buf out = {0};
-    uint64_t group_id = 0;
-    while (store_segment_next(n->store, &out, &group_id) == TC_OK) {
+    struct store_offer offer;
+    while (store_offer_next(n->store, &offer) == TC_OK) {
+        store_offer_pack(&offer);
         if (is_reachable(w)) {
             struct world_parcel *p = world_parcel_new(PARCEL_ARCHIVE, n->id);
             p->life = n->life;
-            p->group_id = group_id;
-            p->bytes = out;
-            out = (struct tc_buf){0};
+            p->group_id = offer.group_id;
+            p->bytes = offer.packed;
             world_push(w, delay_ns(w), EVENT_OFFER, n->id, 0, p);
         } else {
-            report_offer_lost(w, n->id, n->life, group_id);
+            report_offer_lost(w, n->id, n->life, offer.group_id);
+            tc_buf_deinit(&offer.packed);
         }
-        tc_buf_clear(&out);
     }
-    tc_buf_deinit(&out);
 }
 
 /* ---- storing offered entries */

@@ -9,8 +9,7 @@ static void deliver_request(struct world_node *n, const struct world_parcel *p) 
             tercet__pb__item_request__unpack(NULL, p->bytes.len, p->bytes.data);
         TC_ASSERT(r != NULL);
         world_disk_note_request(n, p->token);
-        store_item_request(n->store, p->token, r);
-        tercet__pb__item_request__free_unpacked(r, NULL);
+        store_item_request_take(n->store, p->token, r);
         return;
     }
     Tercet__Pb__RangeRequest *r =

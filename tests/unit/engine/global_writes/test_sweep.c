@@ -86,7 +86,7 @@ static void the_longest_keys_need_several_entries(void **state) {
     FENCE(GID, 1);
     for (uint32_t i = 0; i < 500; i++) {
         memcpy(key + 1, &i, sizeof i);
-        store_item_request(leader_of(GID)->store, ++cluster.next_token, &req);
+        cluster_send_item(leader_of(GID)->store, ++cluster.next_token, &req);
         assert_int_equal(cluster_wait(&cluster, cluster.next_token)->err, TC_OK);
     }
     assert_int_equal(version_count(GID), 500);

@@ -70,7 +70,7 @@ static void respond(struct store *s, const struct query *q) {
 
 static void serve_queries(struct store *s, struct query *q) {
     struct tc_buf offer = {0};
-    if (q->group_id == 0 && store_segment_next(s, &offer, &q->group_id) == TC_OK) {
+    if (q->group_id == 0 && cluster_next_offer(s, &offer, &q->group_id) == TC_OK) {
         Tercet__Pb__SegmentOffer *o =
             tercet__pb__segment_offer__unpack(NULL, offer.len, offer.data);
         const uint32_t stale_ms = world.scenario.stale_from_ms;

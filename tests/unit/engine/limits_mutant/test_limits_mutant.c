@@ -212,7 +212,7 @@ static void the_load_of_the_longest_partition_key_is_divided(void **state) {
         req.op = TERCET__PB__ITEM_OP__ITEM_GET;
         req.consistent = true;
         req.key = proto_bytes(keys[i % 2]);
-        store_item_request(cluster->nodes[node].store, ++cluster->next_token, &req);
+        cluster_send_item(cluster->nodes[node].store, ++cluster->next_token, &req);
         assert_int_equal(cluster_wait(cluster, cluster->next_token)->err, TC_OK);
         cluster_run(cluster, 100);
     }

@@ -11,7 +11,7 @@ static bool accept_offer(struct store *s, Tercet__Pb__SegmentReply *end) {
     struct tc_buf packed = {0};
     uint64_t group_id = 0;
     bool spread = false;
-    if (store_segment_next(s, &packed, &group_id) == TC_OK) {
+    if (cluster_next_offer(s, &packed, &group_id) == TC_OK) {
         Tercet__Pb__SegmentOffer *o =
             tercet__pb__segment_offer__unpack(NULL, packed.len, packed.data);
         if (o->n_entries > 0) {

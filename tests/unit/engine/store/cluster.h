@@ -125,5 +125,9 @@ void cluster_make_item(struct tc_buf *out, int key, const char *value);
  * until the next call. */
 const char *cluster_get(struct cluster *c, int key);
 Tercet__Pb__NodeInfoReply *cluster_info(struct cluster *c, int n);
+/* Give the store a copy of the request. */
+void cluster_send_item(struct store *s, uint64_t token, const Tercet__Pb__ItemRequest *req);
+/* Replace `out` with the store's next packed SegmentOffer, or return TC_EEND. */
+tc_err cluster_next_offer(struct store *s, struct tc_buf *out, uint64_t *ret_group_id);
 
 #endif

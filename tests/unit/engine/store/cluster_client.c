@@ -6,7 +6,7 @@
 #include "core/index/index.h"
 #include "core/item/item.h"
 #include "core/key/key.h"
-#include "engine/store/store_parked.h"
+#include "engine/store/store_offer.h"
 #include "proto/bytes.h"
 
 #include <stdio.h>
@@ -98,6 +98,10 @@ Tercet__Pb__RangeReply *cluster_range(struct cluster *c, int node,
     return m;
 }
 
+void cluster_send_item(struct store *s, uint64_t token, const Tercet__Pb__ItemRequest *req) {
+    store_item_request_take(s, token, (Tercet__Pb__ItemRequest *)proto_dup(&req->base));
+}
+
 uint64_t cluster_send(struct cluster *c, int node, const struct op *op) {
     struct tc_buf item = {0}, key = {0}, condition = {0}, update = {0};
     char text[32];
@@ -124,8 +128,7 @@ uint64_t cluster_send(struct cluster *c, int node, const struct op *op) {
     req.insight = op->insight;
     req.refused = op->refused;
     uint64_t token = ++c->next_token;
-    store_item_request_take(c->nodes[node].store, token,
-                            (Tercet__Pb__ItemRequest *)proto_dup(&req.base));
+    cluster_send_item(c->nodes[node].store, token, &req);
     if (!c->one_round)
         cluster_drain(c, &c->nodes[node]);
     tc_buf_deinit(&item);
@@ -200,4 +203,14 @@ tc_err cluster_enable_ttl(struct cluster *c, int n, uint64_t group_id) {
     tc_buf_deinit(&bytes);
     tc_buf_deinit(&out);
     return err;
+}
+
+tc_err cluster_next_offer(struct store *s, struct tc_buf *out, uint64_t *ret_group_id) {
+    struct store_offer offer;
+    TC_TRY(store_offer_next(s, &offer));
+    store_offer_pack(&offer);
+    tc_buf_deinit(out);
+    *out = offer.packed;
+    *ret_group_id = offer.group_id;
+    return TC_OK;
 }

@@ -133,7 +133,7 @@ uint64_t index_send(struct cluster *c, int n, uint64_t group_id, Tercet__Pb__Ite
     req.key = proto_bytes(key);
     if (op == TERCET__PB__ITEM_OP__ITEM_PUT)
         req.item = proto_bytes(item);
-    store_item_request(c->nodes[n].store, token, &req);
+    cluster_send_item(c->nodes[n].store, token, &req);
     return token;
 }
 

@@ -50,7 +50,7 @@ void put_in_group(struct cluster *c, int n, uint64_t group_id, int k) {
     req.request_id = proto_bytes(tc_slice(id, sizeof id));
     req.key = proto_bytes(tc_buf_slice(&key));
     req.item = proto_bytes(tc_buf_slice(&item));
-    store_item_request(c->nodes[n].store, token, &req);
+    cluster_send_item(c->nodes[n].store, token, &req);
     cluster_drain(c, &c->nodes[n]);
     assert_int_equal(cluster_wait(c, token)->err, TC_OK);
     tc_buf_deinit(&key);

@@ -66,7 +66,7 @@ static void put_raw(struct cluster *c, struct tc_slice key) {
     req.key = proto_bytes(tc_buf_slice(&copy));
     req.item = proto_bytes(index_item_of("{\"pk\":{\"S\":\"x\"}}"));
     uint64_t token = ++c->next_token;
-    store_item_request(c->nodes[index_leader(c, GID)].store, token, &req);
+    cluster_send_item(c->nodes[index_leader(c, GID)].store, token, &req);
     assert_int_equal(cluster_wait(c, token)->err, TC_OK);
     tc_buf_deinit(&copy);
 }

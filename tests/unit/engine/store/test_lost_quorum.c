@@ -174,7 +174,7 @@ static void recovery_is_rejected_if_the_archive_would_have_a_gap(void **state) {
     struct store *s = c->nodes[keep].store;
     s->schedule.starving = true; /* an overloaded node must still query the archive */
     for (int i = 0; i < 10; i++) {
-        while (store_segment_next(s, &offer, &group_id) == TC_OK)
+        while (cluster_next_offer(s, &offer, &group_id) == TC_OK)
             store_archived(s, group_id, &end);
         cluster_run(c, 300);
     }
@@ -195,8 +195,7 @@ static void run_archiver(struct cluster *c, Tercet__Pb__SegmentReply *end, bool 
     uint64_t group_id = 0;
     for (int i = 0; i < 60 * NODES; i++) {
         struct store *s = c->nodes[i % NODES].store;
-        for (tc_buf_clear(&packed); s && store_segment_next(s, &packed, &group_id) == TC_OK;
-             tc_buf_clear(&packed)) {
+        while (s && cluster_next_offer(s, &packed, &group_id) == TC_OK) {
             Tercet__Pb__SegmentOffer *o =
                 tercet__pb__segment_offer__unpack(NULL, packed.len, packed.data);
             if (accepts && o->n_entries > 0) {
@@ -367,7 +366,7 @@ static void the_end_of_a_foreign_archive_is_not_used(void **state) {
     int keep = lose_quorum_after_snapshot(c, lost, /* has_archive= */ true);
     struct store *s = c->nodes[keep].store;
     for (int i = 0; i < 10; i++) {
-        while (store_segment_next(s, &offer, &group_id) == TC_OK)
+        while (cluster_next_offer(s, &offer, &group_id) == TC_OK)
             store_archived(s, group_id, &end);
         cluster_run(c, 300);
     }

@@ -156,7 +156,7 @@ static uint64_t delete_conditionally(struct cluster *c) {
     req.request_id = proto_bytes(tc_slice(id, sizeof id));
     req.key = proto_bytes(tc_buf_slice(&key));
     req.condition = proto_bytes(tc_buf_slice(&long_condition));
-    store_item_request(store, ++c->next_token, &req);
+    cluster_send_item(store, ++c->next_token, &req);
     tc_buf_deinit(&key);
     return c->next_token;
 }

@@ -70,7 +70,7 @@ static void archive_run(struct cluster *c, struct archive *a, uint64_t ms) {
             struct tc_buf packed = {0};
             uint64_t group_id = 0;
             if (c->nodes[n].store == NULL ||
-                store_segment_next(c->nodes[n].store, &packed, &group_id) != TC_OK)
+                cluster_next_offer(c->nodes[n].store, &packed, &group_id) != TC_OK)
                 continue;
             if (a->down)
                 store_archive_offer_failed(c->nodes[n].store, group_id);

@@ -86,8 +86,7 @@ static void archive_for(uint64_t ms, int node, Tercet__Pb__SegmentReply *end) {
     uint64_t group_id = 0;
     for (; ms > 0; ms--) {
         cluster_run(&cluster, 1);
-        tc_buf_clear(&bytes);
-        if (store_segment_next(cluster.nodes[node].store, &bytes, &group_id) != TC_OK)
+        if (cluster_next_offer(cluster.nodes[node].store, &bytes, &group_id) != TC_OK)
             continue;
         Tercet__Pb__SegmentOffer *o =
             tercet__pb__segment_offer__unpack(NULL, bytes.len, bytes.data);
