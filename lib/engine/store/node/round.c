@@ -19,6 +19,7 @@
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/schedule.h"
 #include "engine/store/schedule/turns.h"
+#include "engine/store/schedule/window.h"
 
 /* ---- ticks */
 
@@ -60,6 +61,7 @@ void store_tick(struct store *s) {
     store__peer_history_tick(s, now_ns);
     store__heartbeat_send(s, now_ns);
     store__overload_tick(s, now_ns);
+    store__windows_release(s);
     store__tails_run(s);
     store__upkeep(s, now_ns);
 }
@@ -67,6 +69,7 @@ void store_tick(struct store *s) {
 void store_end_round(struct store *s) {
     store__readers_resume(s);
     store__turns_run(s);
+    store__windows_release(s);
     if (s->index.outbox_ns != UINT64_MAX)
         store__outbox_tick(s, store__now_ns(s));
     store__flush(s);
@@ -78,6 +81,7 @@ uint64_t store_deadline_ns(const struct store *s) {
     at = store__min_ns(at, store__addresses_deadline_ns(s));
     at = store__min_ns(at, s->index.outbox_ns);
     at = store__min_ns(at, store__tails_deadline_ns(s));
+    at = store__min_ns(at, store__windows_deadline_ns(s));
     return store__min_ns(at, store__schedule_deadline_ns(s));
 }
 

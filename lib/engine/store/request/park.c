@@ -4,8 +4,10 @@
 #include "base/assert.h"
 #include "base/probe.h"
 #include "engine/btree/pool.h"
+#include "engine/store/group/group.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/turns.h"
+#include "engine/store/schedule/window.h"
 #include "engine/store/store_parked.h"
 #include "proto/checksum.h"
 
@@ -149,10 +151,15 @@ bool store__request_is_intact(const struct store *s) {
     return !has_message || proto_checksum_verify(p->now.state);
 }
 
+static uint64_t next_index(const struct store_parked *p) {
+    return p->turn.r ? store__group_next_index(p->turn.r) : 0;
+}
+
 /* Runs can nest: a write may apply entries, which lets deferred reads run again. */
 static void run_request(struct store *s, struct store_parked *p) {
     struct store_parked *outer = s->request.running;
     struct btree_waiter *outer_waiter = btree_pool_set_waiter(s->trees, &p->waiter.base);
+    const uint64_t index = next_index(p);
     s->request.running = p;
     s->request.resumed = is_parked(p);
     p->parks = p->yields = p->waiter.base.missed = false;
@@ -168,12 +175,14 @@ static void run_request(struct store *s, struct store_parked *p) {
     if (p->next.state != p->now.state && p->now.drop)
         p->now.drop(p->now.state);
     p->now = p->next;
-    if (!p->parks)
+    if (!p->parks) {
+        store__window_leave(&p->turn, next_index(p) > index ? index : 0);
         end_request(s, p);
-    else if (p->waiter.base.prefetch)
+    } else if (p->waiter.base.prefetch) {
         reject(s, p);
-    else
+    } else {
         park(s, p);
+    }
 }
 
 static void run_timed(struct store *s, struct store_parked *p) {
@@ -232,7 +241,7 @@ static void expire_request(struct store *s, struct store_parked *p) {
     end_request(s, p);
 }
 
-static void queue_request(struct store *s, struct store_parked *p) {
+static void queue_request(struct store *s, struct store_parked *p, bool is_in_window) {
     struct store_tenant *t = store__tenant(p->turn.r);
     if (s->request.queued_bytes + t->queued_bytes >= STORE_QUEUED_BYTES_MAX) {
         expire_request(s, p);
@@ -244,7 +253,10 @@ static void queue_request(struct store *s, struct store_parked *p) {
     p->turn.r->request.queued_count++;
     t->queued_bytes += p->bytes + QUEUED_OVERHEAD_BYTES;
     s->request.queued_bytes += p->bytes + QUEUED_OVERHEAD_BYTES;
-    store__turn_queue(&p->turn, TURNS_NEW);
+    if (is_in_window)
+        store__turn_queue(&p->turn, TURNS_NEW);
+    else
+        store__window_wait(&p->turn);
 }
 
 void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,
@@ -252,28 +264,40 @@ void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,
     struct replica *r = store__find(s, group_id);
     struct store_parked *p = s->request.spare ? s->request.spare : tc_malloc(sizeof *p);
     s->request.spare = NULL;
-    *p = (struct store_parked){
-        .waiter.ready = on_ready, .turn = {.r = r, .run = on_turn}, .token = token, .now = first};
+    *p = (struct store_parked){.waiter.ready = on_ready,
+                               .turn = {.r = r, .run = on_turn, .write_bytes = first.write_bytes},
+                               .token = token,
+                               .now = first};
     tc_list_init(&p->link);
     btree_waiter_init(&p->waiter.base);
     p->waiter.base.prefetch = r == NULL;
     if (r == NULL)
         run_request(s, p);
+    else if (!store__window_enter(&p->turn))
+        queue_request(s, p, /* is_in_window= */ false);
     else if (store__turn_is_now(r))
         start_request(s, p);
     else
-        queue_request(s, p);
+        queue_request(s, p, /* is_in_window= */ true);
 }
 
 void store__request_run(struct store *s, uint64_t group_id, uint64_t token, store_handler *run,
                         const ProtobufCMessage *req) {
-    struct store_continuation first = {.run = run, .state = (void *)(uintptr_t)req};
+    store__request_run_write(s, group_id, token, run, req, 0);
+}
+
+void store__request_run_write(struct store *s, uint64_t group_id, uint64_t token,
+                              store_handler *run, const ProtobufCMessage *req, size_t write_bytes) {
+    struct store_continuation first = {
+        .run = run, .state = (void *)(uintptr_t)req, .write_bytes = write_bytes};
     store__request_run_take(s, group_id, token, first);
 }
 
 void store__request_run_message_take(struct store *s, uint64_t group_id, uint64_t token,
-                                     store_handler *run, ProtobufCMessage *req) {
-    struct store_continuation first = {.run = run, .drop = drop_message, .state = req};
+                                     store_handler *run, ProtobufCMessage *req,
+                                     size_t write_bytes) {
+    struct store_continuation first = {
+        .run = run, .drop = drop_message, .state = req, .write_bytes = write_bytes};
     store__request_run_take(s, group_id, token, first);
 }
 

@@ -38,14 +38,19 @@ struct store_continuation {
     store_handler *expire;     /* responds when the time is up; NULL: reject with TC_EBUSY */
     void (*drop)(void *state); /* frees the state, after the response */
     void *state;
+    size_t write_bytes; /* of a new request; see schedule/window.h */
 };
 
 /* Run a request of the group. The handler gets `req`, or a copy of it, and must not change it. */
 void store__request_run(struct store *s, uint64_t group_id, uint64_t token, store_handler *run,
                         const ProtobufCMessage *req);
-/* Like store__request_run, but takes ownership of an unpacked message. */
+/* Like store__request_run, for a request that costs the replicas as much as an item of this size.
+ */
+void store__request_run_write(struct store *s, uint64_t group_id, uint64_t token,
+                              store_handler *run, const ProtobufCMessage *req, size_t write_bytes);
+/* Like store__request_run_write, but takes ownership of an unpacked message. */
 void store__request_run_message_take(struct store *s, uint64_t group_id, uint64_t token,
-                                     store_handler *run, ProtobufCMessage *req);
+                                     store_handler *run, ProtobufCMessage *req, size_t write_bytes);
 /* Return false if the running request does not match its checksum. A handler is never started with
  * such a request, which is rejected with TC_ECORRUPT. */
 bool store__request_is_intact(const struct store *s);

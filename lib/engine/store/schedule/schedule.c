@@ -13,6 +13,7 @@ void store__schedule_init(struct store *s) {
     tc_list_init(&s->schedule.active);
     tc_list_init(&s->schedule.time.held_jobs);
     turns_init(&s->schedule.time.turns);
+    turns_init(&s->schedule.time.windows);
 }
 
 void store__schedule_deinit(struct store *s) {

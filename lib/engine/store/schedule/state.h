@@ -22,6 +22,17 @@ struct store_turn {
     struct turns_entry entry;
     struct replica *r;
     void (*run)(struct store_turn *turn);
+    size_t write_bytes; /* what it may propose; see window.h */
+};
+
+/* The large writes of one table; see window.h. */
+struct store_window {
+    struct turns_account waiting;
+    size_t starting_bytes; /* of the writes that have entered and are not proposed yet */
+    size_t proposed_bytes;
+    uint64_t group_id; /* of the last proposal */
+    uint64_t index;
+    uint64_t reopens_ns;
 };
 
 /* The kinds of background work. A replica has at most one turn queued for each. */
@@ -35,6 +46,7 @@ enum store_chore {
 
 struct store_time {
     struct turns turns;
+    struct turns windows;      /* those with waiting writes */
     struct tc_map tenants;     /* table id -> struct store_tenant */
     struct turns_use heaviest; /* the highest store_tenant.use, also of a deleted table */
     struct tc_list held_jobs;

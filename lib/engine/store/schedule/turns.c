@@ -23,6 +23,7 @@ struct store_tenant *store__tenant(struct replica *r) {
         t = tc_calloc(1, sizeof *t);
         t->table_id = table_id;
         turns_account_init(&t->account);
+        turns_account_init(&t->window.waiting);
         (void)tc_map_put(tenants, tc_map_u64_key(&table_id), t);
     }
     t->replica_count++;
@@ -37,7 +38,7 @@ void store__turns_drop(struct replica *r) {
     r->schedule.tenant = NULL;
     if (t == NULL || --t->replica_count > 0)
         return;
-    TC_ASSERT(tc_list_empty(&t->account.link));
+    TC_ASSERT(tc_list_empty(&t->account.link) && tc_list_empty(&t->window.waiting.link));
     free(tc_map_del(&r->store->schedule.time.tenants, tc_map_u64_key(&t->table_id)));
 }
 

@@ -135,7 +135,8 @@ static void serve_fill(struct store *s, uint64_t token, void *request) {
 }
 
 void store_fill(struct store *s, uint64_t token, const Tercet__Pb__FillRequest *req) {
-    store__request_run(s, req->group_id, token, serve_fill, &req->base);
+    const size_t write_bytes = protobuf_c_message_get_packed_size(&req->base);
+    store__request_run_write(s, req->group_id, token, serve_fill, &req->base, write_bytes);
 }
 
 /* ---- the checksum of what was stored */

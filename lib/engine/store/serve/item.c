@@ -312,5 +312,6 @@ void store__serve_item(struct store *s, uint64_t token, void *request) {
 }
 
 void store_item_request_take(struct store *s, uint64_t token, Tercet__Pb__ItemRequest *req) {
-    store__request_run_message_take(s, req->group_id, token, store__serve_item, &req->base);
+    store__request_run_message_take(s, req->group_id, token, store__serve_item, &req->base,
+                                    req->item.len + req->update.len);
 }

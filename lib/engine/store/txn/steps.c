@@ -19,6 +19,7 @@
 enum {
     /* By this time, recovery has fenced an attempt whose first lock is still held. */
     ADMITTED_MS = 2 * TXN_RECOVERY_LOCK_AGE_MS,
+    ACTION_BYTES = 2 << 10, /* counted in the window for a lock and its release */
 };
 
 /* ---- responses */
@@ -176,9 +177,13 @@ void store__txn_expire_admitted(struct store_txn *t, uint64_t now_ns) {
         tc_map_deinit(&t->admitted);
 }
 
+static bool writes_actions(const Tercet__Pb__TxnRequest *req) {
+    return req->step == TERCET__PB__TXN_STEP__TXN_PREPARE ||
+           req->step == TERCET__PB__TXN_STEP__TXN_DECIDE;
+}
+
 static tc_err admit_step(struct replica *r, const Tercet__Pb__TxnRequest *req) {
-    bool writes = req->step == TERCET__PB__TXN_STEP__TXN_PREPARE ||
-                  req->step == TERCET__PB__TXN_STEP__TXN_DECIDE;
+    const bool writes = writes_actions(req);
     bool reads = req->step == TERCET__PB__TXN_STEP__TXN_READ;
     if (!writes && !reads)
         return req->step == TERCET__PB__TXN_STEP__TXN_SAME
@@ -266,5 +271,9 @@ static void serve_step(struct store *s, uint64_t token, void *request) {
 }
 
 void store_txn_request(struct store *s, uint64_t token, const Tercet__Pb__TxnRequest *req) {
-    store__request_run(s, req->group_id, token, serve_step, &req->base);
+    size_t write_bytes = 0;
+    if (writes_actions(req))
+        write_bytes =
+            protobuf_c_message_get_packed_size(&req->base) + req->n_actions * ACTION_BYTES;
+    store__request_run_write(s, req->group_id, token, serve_step, &req->base, write_bytes);
 }

@@ -7,6 +7,7 @@
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
 #include "engine/store/schedule/turns.h"
+#include "engine/store/schedule/window.h"
 
 #include <stdio.h>
 
@@ -17,6 +18,7 @@ enum {
     OTHER_GID = 40,
     FLOOD = 100,
     TERMS = 100,
+    PER_WINDOW = 8,
 };
 
 static int leader;
@@ -26,6 +28,8 @@ static struct tc_buf long_condition; /* true if the item has attribute a, which 
 static int setup_with_cache(void **state, size_t cache_bytes) {
     struct store_options options = index_options();
     options.cache_bytes = cache_bytes;
+    options.segment_bytes = 32 << 20; /* an eighth of it may be queued, which holds a flood */
+    options.wal_max_bytes = 8 * options.segment_bytes;
     options.readers = 4;
     options.slice_bytes = 1;
     index_setup_with(state, &options);
@@ -112,6 +116,60 @@ static void deleting_a_replica_answers_its_queued_requests(void **state) {
     assert_int_equal(store_delete_replica(store, GID), TC_OK);
     assert_flood_ends(c, first, TC_EMOVED);
     assert_int_equal(cluster_wait(c, read_group(c, OTHER_GID))->err, TC_OK);
+}
+
+static size_t queued_after_rounds(struct cluster *c) {
+    for (int i = 0; i < FLOOD; i++)
+        cluster_drain(c, &c->nodes[leader]);
+    return store__find(store, GID)->request.queued_count;
+}
+
+/* Send FLOOD writes, of which PER_WINDOW fill a window, and return the first one's token. */
+static uint64_t send_large_writes(struct cluster *c, bool if_absent) {
+    static char value[STORE_WINDOW_BYTES / PER_WINDOW];
+    const struct op put = {.op = PUT, .key = 1, .value = value, .if_absent = if_absent};
+    const uint64_t first = c->next_token + 1;
+    memset(value, 'x', sizeof value - 1);
+    for (int i = 0; i < FLOOD; i++)
+        (void)cluster_send(c, leader, &put);
+    return first;
+}
+
+static void large_writes_wait_for_a_commit_and_small_ones_pass(void **state) {
+    struct cluster *c = *state;
+    const uint64_t first = send_large_writes(c, /* if_absent= */ false), began_ns = c->clock.now_ns;
+    const uint64_t small = cluster_send(c, leader, &(struct op){.op = PUT, .key = 2, .value = "s"});
+    assert_int_equal(queued_after_rounds(c), FLOOD - PER_WINDOW);
+    assert_int_equal(cluster_wait(c, small)->err, TC_OK);
+    assert_true((c->clock.now_ns - began_ns) / STORE_MS_NS < STORE_WINDOW_CLOSED_MS_MAX);
+    assert_true(queued_after_rounds(c) <= FLOOD - 2 * PER_WINDOW);
+    assert_flood_ends(c, first, TC_OK);
+}
+
+static void slow_commits_delay_large_writes_only_briefly(void **state) {
+    struct cluster *c = *state;
+    const uint64_t first = send_large_writes(c, /* if_absent= */ false);
+    assert_int_equal(queued_after_rounds(c), FLOOD - PER_WINDOW);
+    c->clock.now_ns += (uint64_t)STORE_WINDOW_CLOSED_MS_MAX * STORE_MS_NS;
+    assert_int_equal(store__windows_deadline_ns(store), c->clock.now_ns);
+    assert_int_equal(queued_after_rounds(c), FLOOD - 2 * PER_WINDOW);
+    c->clock.now_ns += (uint64_t)STORE_WINDOW_WAIT_MS_MAX * STORE_MS_NS;
+    assert_int_equal(queued_after_rounds(c), 0);
+    assert_flood_ends(c, first, TC_OK);
+}
+
+static void rejected_writes_leave_the_window_open(void **state) {
+    const uint64_t first = send_large_writes(*state, /* if_absent= */ true);
+    assert_int_equal(queued_after_rounds(*state), 0);
+    assert_flood_ends(*state, first, TC_ECONDITION);
+}
+
+static void deleting_a_replica_answers_the_writes_outside_its_window(void **state) {
+    (void)read_group(*state, GID); /* uses up the round */
+    const uint64_t first = send_large_writes(*state, /* if_absent= */ false);
+    assert_int_equal(store_delete_replica(store, GID), TC_OK);
+    assert_flood_ends(*state, first, TC_EMOVED);
+    assert_int_equal(store__windows_deadline_ns(store), UINT64_MAX);
 }
 
 /* Check that the request pauses, and replace the item meanwhile. */
@@ -318,6 +376,10 @@ int turn_tests(void) {
         TEST(reads_of_another_table_pass_a_flood),
         TEST(queued_requests_expire_without_running),
         TEST(deleting_a_replica_answers_its_queued_requests),
+        TEST(large_writes_wait_for_a_commit_and_small_ones_pass),
+        TEST(slow_commits_delay_large_writes_only_briefly),
+        TEST(rejected_writes_leave_the_window_open),
+        TEST(deleting_a_replica_answers_the_writes_outside_its_window),
         TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
         TEST(a_paused_condition_sees_a_change_of_the_item),
         TEST(a_condition_ends_although_the_item_keeps_changing),
