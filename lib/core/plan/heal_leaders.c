@@ -21,6 +21,7 @@ static bool nodes_allow_balancing(const struct plan_snapshot *s) {
 }
 
 enum {
+    FIRST_ELECTION_MS = 10000, /* a new group has elected a leader within this time */
     SPREAD_GROUPS = 4096, /* size of spread.gone; groups that collide wait for the next round */
     FILL_GROUPS_MIN = 16, /* groups per node from which nodes that lead too little are filled up */
 };
@@ -222,14 +223,24 @@ static uint32_t balance_leaders(struct plan_round *h, uint32_t limit) {
     return moved;
 }
 
+/* Return true if the leader was elected when its replica was created or opened. Leaving such a
+ * leader undoes no transfer and follows no failure, so it needs no hysteresis. */
+static bool may_leave_first_leader(const struct plan_snapshot *s, const struct plan_group *g) {
+    const struct plan_replica *r = plan__replica(s, g->group_id, g->leader_node);
+    return r && r->here_ms != 0 && r->here_ms < g->term_ms + FIRST_ELECTION_MS &&
+           g->term_ms >= PLAN_MEASURE_MS && !g->retired && !g->changing;
+}
+
 /* Return the member that the preferred zone requires to take over now, or NULL. A draining node of
  * that zone gives up its leaderships even if its replicas have nowhere to go. */
 static const struct plan_member *
 zone_successor(const struct plan_snapshot *s, const struct spread *d, const struct plan_group *g) {
     const struct plan_node *leader = &s->nodes[g->leader_node];
     const struct plan_member *best = NULL;
-    if (!leader->in_leader_zone)
-        return may_transfer(g) ? preferred_member(s, d, g) : NULL;
+    if (!leader->in_leader_zone) {
+        best = preferred_member(s, d, g);
+        return best && (may_transfer(g) || may_leave_first_leader(s, g)) ? best : NULL;
+    }
     if (!leader->draining || g->retired || g->changing)
         return NULL;
     for (const struct plan_member *m = g->members; m < g->members + g->member_count; m++)

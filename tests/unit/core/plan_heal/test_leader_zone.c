@@ -79,6 +79,22 @@ static void a_restarted_node_and_a_new_leader_wait(void **state) {
     assert_true(led_by(C1) == 0 && led_by(C2) == GROUPS / 2 - 1);
 }
 
+static void only_the_first_leader_of_a_busy_group_does_not_wait(void **state) {
+    (void)state;
+    prefer("c");
+    struct plan_replica leader = {
+        .node_index = groups[0].leader_node, .group_id = 101, .table_id = 100, .here_ms = 60000};
+    s.replicas = &leader;
+    s.replica_count = 1;
+    groups[0].load = 300;
+    groups[0].term_ms = PLAN_MEASURE_MS;
+    run(10);
+    assert_int_equal(groups[0].leader_node, leader.node_index);
+    leader.here_ms = PLAN_MEASURE_MS + 500;
+    run(1);
+    assert_int_equal(groups[0].leader_node, C1);
+}
+
 static void leaders_leave_a_draining_zone_whose_replicas_cannot_move(void **state) {
     (void)state;
     prefer("c");
@@ -135,6 +151,7 @@ int test_leader_zone(void) {
         TEST(each_leadership_moves_to_the_zone_once),
         TEST(a_node_that_keeps_failing_gets_no_leaderships),
         TEST(a_restarted_node_and_a_new_leader_wait),
+        TEST(only_the_first_leader_of_a_busy_group_does_not_wait),
         TEST(leaders_leave_a_draining_zone_whose_replicas_cannot_move),
         TEST(a_cut_link_keeps_leaders_away_but_a_lost_node_does_not),
         TEST(a_busy_node_of_the_zone_moves_a_replica_that_it_leads),
