@@ -71,6 +71,15 @@ static void drop_requests(struct http_conn *c) {
     }
 }
 
+/* Other threads poll the socket in http_request_is_abandoned. */
+static void close_socket(struct http_conn *c) {
+    const int fd = c->fd;
+    (void)pthread_mutex_lock(&c->loop->lock);
+    c->fd = -1;
+    (void)pthread_mutex_unlock(&c->loop->lock);
+    (void)close(fd);
+}
+
 void http__conn_kill(struct http_conn *c) {
     if (c->state != HTTP__DEAD) {
         c->state = HTTP__DEAD;
@@ -78,8 +87,7 @@ void http__conn_kill(struct http_conn *c) {
         tc_list_remove(&c->stalled);
         SSL_free(c->ssl);
         c->ssl = NULL;
-        (void)close(c->fd);
-        c->fd = -1;
+        close_socket(c);
         tc_buf_deinit(&c->in);
         c->current = NULL;
         atomic_fetch_sub_explicit(&c->loop->open_count, 1, memory_order_relaxed);

@@ -85,9 +85,9 @@ bool http_request_hung_up(const struct http_request *r) {
 }
 
 bool http_request_is_abandoned(const struct http_request *r) {
-    (void)pthread_mutex_lock(&r->loop->turn_lock);
-    const bool gone = r->conn->state == HTTP__DEAD || http_request_hung_up(r);
-    (void)pthread_mutex_unlock(&r->loop->turn_lock);
+    (void)pthread_mutex_lock(&r->loop->lock);
+    const bool gone = r->conn->fd < 0 || http_request_hung_up(r);
+    (void)pthread_mutex_unlock(&r->loop->lock);
     return gone;
 }
 

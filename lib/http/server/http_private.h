@@ -97,7 +97,7 @@ struct http_loop {
     uint8_t *scratch;
     /* Protects the loop and its connections. The loop's thread releases it only to wait. */
     pthread_mutex_t turn_lock;
-    pthread_mutex_t lock; /* protects the mailbox */
+    pthread_mutex_t lock; /* protects the mailbox, and the closing of sockets */
     struct tc_list mailbox;
     bool accepting;
     _Atomic uint64_t accepted_count, refused_count, request_count, fault_count, timeout_count;

@@ -161,8 +161,8 @@ bool http_response_reserve(struct http_request *r, size_t len);
 /* Return true if the client has closed its side of the connection. The client may then have
  * abandoned the request before the server read it. Call this only before the handler returns. */
 bool http_request_hung_up(const struct http_request *r);
-/* The same, for a thread that works on the request. It waits for the loop, so never call it from a
- * handler. */
+/* The same, for a thread that works on the request. It may be called until http_respond, and does
+ * not wait for the loop. */
 bool http_request_is_abandoned(const struct http_request *r);
 
 /* Send the response. r must not be used afterwards. */
