@@ -16,7 +16,8 @@ bool http_gzip_is_accepted(const struct http_head *head);
  * of 64 KiB or more. */
 bool http_gzip_compress(struct tc_slice bytes, struct tc_buf *out);
 
-/* Decompress one gzip member and append it to `out`. After an error, `out` contains garbage.
+/* Decompress one gzip member and append it to `out`. After an error, `out` has the unverified
+ * output up to that point.
  *   Errors  TC_ECORRUPT  the input is not exactly one complete gzip member
  *           TC_ELIMIT    the output would exceed bytes_max */
 TC_MUST_USE tc_err http_gzip_decompress(struct tc_slice bytes, size_t bytes_max,
