@@ -89,8 +89,10 @@ static void list_stores(struct survey *s) {
     static const Tercet__Pb__StoreEncryption without_key = TERCET__PB__STORE_ENCRYPTION__INIT;
     const struct cluster *c = s->cluster;
     struct records *records = &s->view.records;
+    const size_t listed_count = records->directory ? records->directory->n_nodes : 0;
     s->state.store_count = 0;
-    s->state.stores = tc_arena_calloc(&records->arena, c->storage_count, sizeof *s->state.stores);
+    s->state.stores =
+        tc_arena_calloc(&records->arena, c->storage_count + listed_count, sizeof *s->state.stores);
     TC_ASSERT(s->state.stores != NULL);
     for (size_t i = 0; i < c->storage_count; i++) {
         const Tercet__Pb__NodeInfoReply *r = c->reports[i];
@@ -100,6 +102,9 @@ static void list_stores(struct survey *s) {
         if (r)
             store->report = r->encryption ? r->encryption : &without_key;
     }
+    for (size_t i = 0; i < listed_count; i++)
+        if (records_is_displaced(records, c, records->directory->nodes[i]))
+            s->state.stores[s->state.store_count++].name = records->directory->nodes[i]->node;
 }
 
 static tc_err read_counter(struct records *r, const char *name, uint64_t *ret_value) {

@@ -155,6 +155,27 @@ static bool was_removed(const struct cluster *c, const struct records *r, size_t
     return c->reports[i] == NULL && r->directory && records_at_addr(r, c->storage[i]) == NULL;
 }
 
+/* Print the stopped nodes whose addresses other nodes have taken, and return their number. */
+static size_t print_displaced(const struct command_call *call, const struct records *r) {
+    size_t count = 0;
+    for (size_t i = 0; r->directory && i < r->directory->n_nodes; i++) {
+        const Tercet__Pb__DirectoryNode *n = r->directory->nodes[i];
+        if (!records_is_displaced(r, call->cluster, n))
+            continue;
+        const struct node_row row = {
+            .addr = n->addr,
+            .node = n->node,
+            .zone = n->zone,
+            .state = group_node_state(NULL, records_draining(r, n->node), /* full= */ false)};
+        if (call->json)
+            print_node_json(&row);
+        else
+            print_node(&row);
+        count++;
+    }
+    return count;
+}
+
 static int run_nodes(const struct command_call *call) {
     const struct cluster *c = call->cluster;
     struct view v;
@@ -176,6 +197,7 @@ static int run_nodes(const struct command_call *call) {
         else
             print_node(&row);
     }
+    unreachable += print_displaced(call, &v.records);
     if (call->json) {
         emit_end();
     } else {

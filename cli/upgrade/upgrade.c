@@ -29,7 +29,13 @@ static uint32_t level_of(const Tercet__Pb__NodeInfoReply *r) {
 /* Return the highest format level that every node can read, or 0 if a node is unreachable.
  * *ret_by names the limiting node. */
 static uint32_t lowest_readable_level(const struct view *v, const char **ret_by) {
+    const Tercet__Pb__Directory *directory = v->records.directory;
     uint32_t level = UINT32_MAX;
+    for (size_t i = 0; directory && i < directory->n_nodes; i++)
+        if (records_is_displaced(&v->records, v->cluster, directory->nodes[i])) {
+            *ret_by = directory->nodes[i]->node;
+            return 0;
+        }
     for (size_t i = 0; i < v->cluster->storage_count; i++) {
         const Tercet__Pb__NodeInfoReply *r = v->cluster->reports[i];
         if (r == NULL) {

@@ -141,6 +141,18 @@ const Tercet__Pb__DirectoryNode *records_named(const struct records *r, const ch
     return NULL;
 }
 
+bool records_is_displaced(const struct records *r, const struct cluster *c,
+                          const Tercet__Pb__DirectoryNode *n) {
+    bool is_taken = false;
+    for (size_t i = 0; i < c->storage_count; i++) {
+        if (c->reports[i] && strcmp(c->reports[i]->node, n->node) == 0)
+            return false;
+        if (strcmp(c->storage[i], n->addr) == 0)
+            is_taken = c->reports[i] || records_at_addr(r, n->addr) != n;
+    }
+    return is_taken;
+}
+
 /* Create or replace a record, provided that it has not changed since it was read. */
 static tc_err put_record(struct records *r, const char *kind, const struct catalog_records *list,
                          struct tc_slice name, const ProtobufCMessage *message) {

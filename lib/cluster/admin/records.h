@@ -50,6 +50,10 @@ bool records_draining(const struct records *r, const char *node);
 /* Look up a node in the directory by address or by name. Returns NULL if it is not listed. */
 const Tercet__Pb__DirectoryNode *records_at_addr(const struct records *r, const char *addr);
 const Tercet__Pb__DirectoryNode *records_named(const struct records *r, const char *node);
+/* Return true if this node of the directory responds nowhere, and its address in `c` belongs to
+ * another node. A list that is made from the addresses in `c` lacks such a node. */
+bool records_is_displaced(const struct records *r, const struct cluster *c,
+                          const Tercet__Pb__DirectoryNode *n);
 
 /* Set or clear a node's drain mark. The call is idempotent. */
 TC_MUST_USE tc_err records_set_draining(struct records *r, const char *node, bool draining);

@@ -21,6 +21,20 @@ static void request_info(struct view *v, struct roster_members stores,
     roster_call_members(v->roster, stores, &call, v->arena);
 }
 
+/* The result has only the addresses and the latest replies. */
+static struct cluster cluster_of(struct view *v, struct roster_members stores) {
+    struct cluster c = {.storage_count = stores.count};
+    c.storage = (const char **)tc_arena_calloc(v->arena, stores.count + 1, sizeof(void *));
+    c.reports =
+        (Tercet__Pb__NodeInfoReply **)tc_arena_calloc(v->arena, stores.count + 1, sizeof(void *));
+    TC_ASSERT(c.storage != NULL && c.reports != NULL);
+    for (size_t i = 0; i < stores.count; i++) {
+        c.storage[i] = stores.at[i].address;
+        c.reports[i] = stores.at[i].reply;
+    }
+    return c;
+}
+
 /* ---- stores */
 
 static void emit_report(const Tercet__Pb__NodeInfoReply *r, const struct inventory_store *counts) {
@@ -52,6 +66,21 @@ static struct roster_member identify(const struct roster_member *store,
     return *store;
 }
 
+static void emit_displaced(struct view *v, struct roster_members stores, const struct records *r) {
+    const struct cluster c = cluster_of(v, stores);
+    for (size_t i = 0; r->directory && i < r->directory->n_nodes; i++) {
+        const Tercet__Pb__DirectoryNode *n = r->directory->nodes[i];
+        if (!records_is_displaced(r, &c, n))
+            continue;
+        emit_object(NULL);
+        emit_text("node", n->node);
+        emit_text("zone", n->zone);
+        emit_text("address", n->addr);
+        emit_text("state", group_node_state(NULL, records_draining(r, n->node), /* full= */ false));
+        emit_end();
+    }
+}
+
 static void emit_stores(struct view *v, struct roster_members stores,
                         const struct inventory *inventory, const struct records *records) {
     struct roster_members listed = roster_list(v->roster, "storage", v->arena);
@@ -71,6 +100,7 @@ static void emit_stores(struct view *v, struct roster_members stores,
             emit_report(store->reply, &inventory->stores[i]);
         emit_end();
     }
+    emit_displaced(v, stores, records);
     emit_end();
 }
 
@@ -125,7 +155,6 @@ static void emit_repairs(struct view *v, struct roster_members stores,
                          const struct inventory *inventory, const struct records *names) {
     Tercet__Pb__NodeInfoRequest request = TERCET__PB__NODE_INFO_REQUEST__INIT;
     uint64_t ids[INVENTORY_LISTED_MAX];
-    struct cluster c = {.storage_count = stores.count};
     struct groups groups;
     /* Stores report in the order of the request, and cluster/admin/groups.h needs ascending ids. */
     memcpy(ids, inventory->listed, sizeof ids);
@@ -133,11 +162,7 @@ static void emit_repairs(struct view *v, struct roster_members stores,
     request.group_ids = ids;
     request.n_group_ids = inventory->listed_count;
     request_info(v, stores, &request);
-    c.reports =
-        (Tercet__Pb__NodeInfoReply **)tc_arena_calloc(v->arena, stores.count, sizeof(void *));
-    TC_ASSERT(c.reports != NULL);
-    for (size_t i = 0; i < stores.count; i++)
-        c.reports[i] = stores.at[i].reply;
+    const struct cluster c = cluster_of(v, stores);
     groups_of(&c, &groups);
     for (size_t i = 0; i < inventory->listed_count; i++) {
         const struct group *g = groups_find(&groups, inventory->listed[i]);

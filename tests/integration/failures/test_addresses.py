@@ -1,5 +1,6 @@
 """A node's identity does not depend on its address. Nodes can restart at other addresses, and new nodes are discovered through a known one."""
 import contextlib
+import json
 import os
 import signal
 import subprocess
@@ -10,6 +11,7 @@ import botocore.config
 import pytest
 
 from conftest import BIN, KEY, REGION, SECRET, Cluster, free_base, make_table, wait_for
+from test_console_endpoints import Browser
 
 SERVED_S = 10
 
@@ -54,7 +56,6 @@ class ByHand:
     def nodes(self, seed):
         """Return the names of the reachable storage nodes, discovered through `seed`."""
         done = subprocess.run([BIN / "tercet", "nodes", "--json", "--storage", seed], capture_output=True, text=True)
-        import json
         return sorted(n["node"] for n in json.loads(done.stdout or "[]") if n["answers"])
 
     def log(self, node):
@@ -169,6 +170,24 @@ def test_a_stopped_node_is_remembered_if_discovery_is_late(hand):
     wait_for_table(db, "after")
 
 
+def check_that_storage_c_is_shown_as_unreachable(hand, seed):
+    def tercet(*args):
+        return subprocess.run([BIN / "tercet", *args, "--storage", seed], capture_output=True, text=True)
+
+    def silence(rows):
+        return sorted((row["node"], row["zone"], row["state"] == "silent") for row in rows)
+
+    expected = [("storage-a", "a", False), ("storage-b", "b", False), ("storage-c", "c", True)]
+    nodes = tercet("nodes", "--json")
+    assert (nodes.returncode, silence(json.loads(nodes.stdout))) == (1, expected)
+    assert "storage-c is unreachable" in tercet("upgrade", "finalize").stderr
+    assert "storage-c" in tercet("encryption", "status", "--json").stdout
+    port = hand.port()
+    hand.start("console", "console-a", "--console-listen", f"127.0.0.1:{port}", "--routers", f"127.0.0.1:{hand.base}", "--storage", seed)
+    wait_for("the console to listen", 30, lambda: f"port={port}" in hand.log("console-a"))
+    assert silence(json.loads(Browser(port).sign_in().send("GET", "/api/views/nodes").text)["stores"]) == expected
+
+
 def test_a_stopped_node_is_remembered_if_its_address_is_taken(hand):
     """A new table needs the zone of the stopped node, and gets its replica there when the node returns."""
     db = client(hand)
@@ -180,6 +199,7 @@ def test_a_stopped_node_is_remembered_if_its_address_is_taken(hand):
     hand.stop("autoadmin-a")
     hand.start("autoadmin", "autoadmin-a", "--storage", taken)
     wait_for_table(db, "after")
+    check_that_storage_c_is_shown_as_unreachable(hand, taken)
     hand.storage("storage-c")
     subprocess.run([BIN / "tercet", "heal", "--watch", "--storage", taken], check=True, timeout=40)
     hand.stop("storage-b")
