@@ -266,6 +266,18 @@ static void a_reload_deletes_what_it_does_not_find(void **state) {
     assert_int_equal(model_put(&m, MODEL_PARTITION, &damaged), TC_ECORRUPT);
 }
 
+static void a_node_keeps_its_state_while_a_displaced_one_shares_its_address(void **state) {
+    (void)state;
+    static const char *const shared[] = {"a", "b", "c", "d", "e", "a"};
+    assert_int_equal(poll_node(0), 0);
+    m.nodes[0].steady_ns = 7;
+    model_set_nodes(&m, shared, NODES + 1);
+    assert_int_equal(m.nodes[NODES].replica_count, 0);
+    model_set_nodes(&m, addrs, NODES);
+    assert_int_equal(m.nodes[0].replica_count, feeds[0].replica_count);
+    assert_int_equal(m.nodes[0].steady_ns, 7);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void) {
@@ -279,6 +291,7 @@ int main(void) {
         TEST(a_missed_change_is_detected_and_repaired),
         TEST(random_changes_leave_the_model_equal_to_the_nodes),
         TEST(a_node_of_an_older_release_sends_reports),
+        TEST(a_node_keeps_its_state_while_a_displaced_one_shares_its_address),
         TEST(a_reload_deletes_what_it_does_not_find),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
