@@ -12,11 +12,14 @@ enum {
 
 static void end_window(struct fair_capacity *c) {
     const uint64_t busy_ms = min_u64(c->busy_ns / 1000000, c->window_ms);
+    const uint64_t starved_ns = c->starved_ns - min_u64(c->starved_before_ns, c->starved_ns);
+    const uint64_t used_ms = min_u64(busy_ms + starved_ns / 1000000, c->window_ms);
     if (busy_ms > 0 && c->served_mu / c->window_ms >= FAIR_CAPACITY_UNITS_MIN) {
-        c->current.best_units = max_u64(c->current.best_units, c->served_mu / busy_ms);
+        c->current.best_units = max_u64(c->current.best_units, c->served_mu / used_ms);
         c->current.was_busy |= busy_ms * 1000 >= c->window_ms * BUSY_MIN;
     }
     c->served_mu = c->busy_ns = c->window_ms = 0;
+    c->starved_before_ns = c->starved_ns;
 }
 
 void fair_capacity_step(struct fair_capacity *c, uint64_t busy_ns, uint64_t passed_ms) {

@@ -1,9 +1,10 @@
 /* Estimates the throughput at which a store, and a cluster without one zone, would be saturated.
  *
- * A store divides the units that it has served by the time for which it was busy. Background work,
- * the writes of other leaders, and small batches at low load all make that quotient too low. The
- * estimate is therefore the best window of the last one to two weeks, and there is none until
- * requests have kept the store busy. It is meant for a warning, and must not limit any request.
+ * A store divides the units that it has served by the time for which it was busy or waiting for a
+ * CPU, because it can serve more only in the remaining time. Background work, the writes of other
+ * leaders, and small batches at low load all make that quotient too low. The estimate is therefore
+ * the best window of the last one to two weeks, and there is none until requests have kept the
+ * store busy. It is meant for a warning, and must not limit any request.
  *
  * Amounts are read units; a write unit counts as FAIR_WRITE_READS of them. The module does no I/O
  * and allocates nothing.
@@ -24,6 +25,7 @@ enum {
 struct fair_capacity {
     uint64_t served_mu, busy_ns, window_ms; /* of the window in progress */
     uint64_t period_ms;                     /* the age of `current` */
+    uint64_t starved_ns, starved_before_ns; /* totals: now, and when the window began */
     struct fair_capacity_period {
         uint64_t best_units;
         bool was_busy;
@@ -33,6 +35,12 @@ struct fair_capacity {
 /* Count the milli-units of a request that was served. */
 static inline void fair_capacity_charge(struct fair_capacity *c, uint64_t mu, bool write) {
     c->served_mu += write ? mu * FAIR_WRITE_READS : mu;
+}
+
+/* Return true if a step of `passed_ms` would end the window. Before that step, the caller sets
+ * `starved_ns` to the total time for which the store has waited for a CPU, if it knows that. */
+static inline bool fair_capacity_window_ends(const struct fair_capacity *c, uint64_t passed_ms) {
+    return c->window_ms + passed_ms >= FAIR_CAPACITY_WINDOW_MS;
 }
 
 /* Record that the store was busy for `busy_ns` of the `passed_ms` since the last call. */

@@ -189,6 +189,8 @@ void store__overload_tick(struct store *s, uint64_t now_ns) {
     c->waited_ns = UINT64_MAX;
     fair_adjust(&c->fair, waited_ms);
     fair_relax(&c->fair, c->busy_ns / 1000 / passed_ms);
+    if (s->env.starved_ns && fair_capacity_window_ends(&c->capacity, passed_ms))
+        c->capacity.starved_ns = s->env.starved_ns(s->env.user);
     fair_capacity_step(&c->capacity, c->busy_ns, passed_ms);
     note_use(c, passed_ms);
     bool was_short = c->limiting;

@@ -33,6 +33,15 @@ static void a_store_on_a_saturated_machine_has_an_estimate(void **state) {
     assert_int_equal(serve(&c, 0, 12000, 30), 120000);
 }
 
+static void time_spent_waiting_for_a_cpu_is_not_spare(void **state) {
+    (void)state;
+    const uint64_t percent_ns = FAIR_CAPACITY_WINDOW_MS * UINT64_C(10000);
+    struct fair_capacity c = {.starved_ns = 90 * percent_ns};
+    assert_int_equal(serve(&c, 12000, 0, 30), 12000); /* never less than what it has served */
+    c.starved_ns += 50 * percent_ns;
+    assert_int_equal(serve(&c, 12000, 0, 30), 15000);
+}
+
 static void the_best_window_counts_until_it_expires(void **state) {
     (void)state;
     struct fair_capacity c = {0};
@@ -66,6 +75,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_store_that_requests_never_kept_busy_has_no_estimate),
         cmocka_unit_test(a_store_on_a_saturated_machine_has_an_estimate),
+        cmocka_unit_test(time_spent_waiting_for_a_cpu_is_not_spare),
         cmocka_unit_test(the_best_window_counts_until_it_expires),
         cmocka_unit_test(the_largest_zone_is_left_out),
     };
