@@ -51,6 +51,7 @@ struct batch {
     struct call *call; /* NULL: no request is in flight */
     size_t call_count; /* items in that request */
     uint64_t call_ticket;
+    uint64_t call_searches; /* loader.searches when it was sent */
 };
 
 /* A partition of the table. */
@@ -74,7 +75,8 @@ struct loader {
     struct part *flushed; /* the partition of the last batch, or NULL */
     size_t bytes;         /* total size of all batches */
     uint64_t written;
-    bool is_damaged; /* a batch has changed in memory, so the source must be read again */
+    uint64_t searches; /* for the leaders */
+    bool is_damaged;   /* a batch has changed in memory, so the source must be read again */
     struct tc_buf why;
 };
 
@@ -103,6 +105,7 @@ static void record_leader(struct loader *l, const char *addr, const Tercet__Pb__
 static tc_err find_leaders(struct loader *l) {
     struct jobs *j = l->jobs;
     struct scrub_nodes nodes;
+    l->searches++;
     jobs__find_stores(j);
     scrub_nodes_query(&j->env, j->catalog.addrs, j->catalog.addr_count, &nodes);
     for (size_t i = 0; i < l->part_count; i++)
@@ -245,6 +248,7 @@ static tc_err send_request(struct loader *l, struct part *p, struct batch *b, si
                            size_t count) {
     struct tc_buf request = {0};
     TC_ASSERT(b->call == NULL && first + count <= b->count);
+    b->call_searches = l->searches;
     if (p->addr == NULL)
         return TC_EUNAVAILABLE;
     if (!p->has_ticket)
@@ -327,7 +331,9 @@ static tc_err write_items(struct loader *l, struct part *p, struct batch *b, siz
             p->small_requests = SMALL_REQUESTS;
             return write_batch(l, p, b, first, count);
         }
-        TC_TRY(back_off(l, p, err, &lost));
+        /* A change of leader fails all batches in flight, and one wait is enough for them. */
+        if (b->call_searches == l->searches)
+            TC_TRY(back_off(l, p, err, &lost));
     }
 }
 
