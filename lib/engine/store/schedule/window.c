@@ -22,10 +22,12 @@ static void reopen_if_due(struct store *s, struct store_window *w) {
         w->proposed_bytes = w->starting_bytes = 0;
 }
 
+/* Only the first write sets the time. Otherwise steady writes would keep a full window closed. */
 static void count_write(struct store_window *w, const struct store_turn *turn) {
+    if (w->starting_bytes + w->proposed_bytes == 0)
+        w->reopens_ns =
+            store__now_ns(turn->r->store) + (uint64_t)STORE_WINDOW_CLOSED_MS_MAX * STORE_MS_NS;
     w->starting_bytes += turn->write_bytes;
-    w->reopens_ns =
-        store__now_ns(turn->r->store) + (uint64_t)STORE_WINDOW_CLOSED_MS_MAX * STORE_MS_NS;
 }
 
 bool store__window_enter(struct store_turn *turn) {

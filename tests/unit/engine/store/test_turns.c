@@ -3,6 +3,7 @@
 #include "index_fixture.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "core/expr/expr.h"
 #include "engine/store/request/park.h"
 #include "engine/store/runtime/runtime.h"
@@ -28,7 +29,7 @@ static struct tc_buf long_condition; /* true if the item has attribute a, which 
 static int setup_with_cache(void **state, size_t cache_bytes) {
     struct store_options options = index_options();
     options.cache_bytes = cache_bytes;
-    options.segment_bytes = 32 << 20; /* an eighth of it may be queued, which holds a flood */
+    options.segment_bytes = 64 << 20; /* an eighth of it may be queued, which holds two floods */
     options.wal_max_bytes = 8 * options.segment_bytes;
     options.readers = 4;
     options.slice_bytes = 1;
@@ -124,14 +125,19 @@ static size_t queued_after_rounds(struct cluster *c) {
     return store__find(store, GID)->request.queued_count;
 }
 
-/* Send FLOOD writes, of which PER_WINDOW fill a window, and return the first one's token. */
-static uint64_t send_large_writes(struct cluster *c, bool if_absent) {
+/* PER_WINDOW of these fill a window. */
+static void send_large_write(struct cluster *c, bool if_absent) {
     static char value[STORE_WINDOW_BYTES / PER_WINDOW];
     const struct op put = {.op = PUT, .key = 1, .value = value, .if_absent = if_absent};
-    const uint64_t first = c->next_token + 1;
     memset(value, 'x', sizeof value - 1);
+    (void)cluster_send(c, leader, &put);
+}
+
+/* Send FLOOD writes, and return the first one's token. */
+static uint64_t send_large_writes(struct cluster *c, bool if_absent) {
+    const uint64_t first = c->next_token + 1;
     for (int i = 0; i < FLOOD; i++)
-        (void)cluster_send(c, leader, &put);
+        send_large_write(c, if_absent);
     return first;
 }
 
@@ -156,6 +162,30 @@ static void slow_commits_delay_large_writes_only_briefly(void **state) {
     c->clock.now_ns += (uint64_t)STORE_WINDOW_WAIT_MS_MAX * STORE_MS_NS;
     assert_int_equal(queued_after_rounds(c), 0);
     assert_flood_ends(c, first, TC_OK);
+}
+
+/* Send half of what the window allows without any commit. Returns the most writes that waited. */
+static size_t send_steadily(struct cluster *c, int count) {
+    size_t most = 0;
+    for (int i = 0; i < count; i++) {
+        c->clock.now_ns += (uint64_t)STORE_WINDOW_CLOSED_MS_MAX * STORE_MS_NS * 2 / PER_WINDOW;
+        send_large_write(c, /* if_absent= */ false);
+        most = max_u64(most, queued_after_rounds(c));
+    }
+    return most;
+}
+
+static void steady_writes_do_not_wait_for_slow_commits(void **state) {
+    const uint64_t first = ((struct cluster *)*state)->next_token + 1;
+    assert_int_equal(send_steadily(*state, FLOOD), 0);
+    assert_flood_ends(*state, first, TC_OK);
+}
+
+static void steady_writes_stop_waiting_after_a_burst(void **state) {
+    const uint64_t first = send_large_writes(*state, /* if_absent= */ false);
+    assert_true(send_steadily(*state, FLOOD) > 0);
+    assert_int_equal(send_steadily(*state, PER_WINDOW), 0);
+    assert_flood_ends(*state, first + FLOOD, TC_OK);
 }
 
 static void rejected_writes_leave_the_window_open(void **state) {
@@ -378,6 +408,8 @@ int turn_tests(void) {
         TEST(deleting_a_replica_answers_its_queued_requests),
         TEST(large_writes_wait_for_a_commit_and_small_ones_pass),
         TEST(slow_commits_delay_large_writes_only_briefly),
+        TEST(steady_writes_do_not_wait_for_slow_commits),
+        TEST(steady_writes_stop_waiting_after_a_burst),
         TEST(rejected_writes_leave_the_window_open),
         TEST(deleting_a_replica_answers_the_writes_outside_its_window),
         TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
