@@ -76,6 +76,7 @@ static const char *const required_of_lifetime[] = {
     "store: a start resumes a migration to encryption",
     "store: a start resumes a key rotation",
     "store: an old key generation is dropped",
+    "store: a large write waits for its table's window",
     NULL,
 };
 
