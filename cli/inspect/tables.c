@@ -5,6 +5,7 @@
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
 #include "cluster/emit/emit.h"
+#include "engine/system/census.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -49,7 +50,7 @@ static struct totals sum_groups(const struct groups *g, uint64_t table_id,
     const struct groups own = groups_of_table(g, table_id);
     for (size_t i = 0; table_id && i < own.count; i++) {
         const Tercet__Pb__ReplicaInfo *leader = own.at[i].leader;
-        if (leader && leader->split && leader->split->state > 1)
+        if (leader && census_is_retired(leader))
             continue;
         h.groups++;
         if (leader == NULL)

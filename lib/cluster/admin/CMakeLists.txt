@@ -1,1 +1,1 @@
-tc_library(admin LINK catalog daemon rpc env_posix emit core_key proto base)
+tc_library(admin LINK catalog daemon rpc engine_system env_posix emit core_key proto base)

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/sort.h"
+#include "engine/system/census.h"
 
 struct counters {
     uint64_t read_mu, write_mu, throttled, time_us;
@@ -70,7 +71,7 @@ static struct load_rates add_store(struct load_meter *m, const struct tc_map *be
         row->load = rates_between(tc_map_get(before, tc_buf_slice(&key)), &now[i], m->period_ms);
         row->hottest = r->partition->group_id;
         row->hottest_units = row->load.reads + row->load.writes;
-        if (r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER)
+        if (r->role == TERCET__PB__REPLICA_ROLE__REPLICA_LEADER && !census_is_retired(r))
             add_leader(row, r);
         add_load(&total, row->load);
     }

@@ -168,6 +168,22 @@ def test_splits_under_every_operation(splitting):
     assert states and all(s["reference"] == s["archive"] == s["vectors"] == "clean" for s in states.values()), groups
 
 
+def test_retired_groups_are_not_counted(cluster, db):
+    table = make_table(db, "counted")
+    for i in range(20):
+        db.put_item(TableName=table, Item={"pk": {"S": f"k{i}"}})
+
+    def counts():
+        top, tables = (json.loads(cluster.tercet(*command, "--json", "--data", cluster.data).stdout)
+                       for command in (["top", "--interval", "1"], ["tables"]))
+        return [r["items"] for r in top["tables"] if r["table"] == table] + [r["items"] for r in tables if r["name"] == table]
+
+    for change in (split, merge):
+        assert change(cluster, leaves(cluster, table)[0])
+        wait_for("the new groups", 30, lambda: settled(cluster, table))
+        assert wait_for("their leaders", 30, lambda: min(found := counts()) >= 20 and found) == [20, 20]
+
+
 def test_one_order_at_a_time(splitting):
     cluster, db = splitting, splitting.client()
     table = make_table(db, "orders")
