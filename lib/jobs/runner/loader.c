@@ -331,8 +331,7 @@ static tc_err write_items(struct loader *l, struct part *p, struct batch *b, siz
             p->small_requests = SMALL_REQUESTS;
             return write_batch(l, p, b, first, count);
         }
-        /* A change of leader fails all batches in flight, and one wait is enough for them. */
-        if (b->call_searches == l->searches)
+        if (b->call_searches == l->searches) /* one wait serves all batches that were in flight */
             TC_TRY(back_off(l, p, err, &lost));
     }
 }
@@ -428,8 +427,7 @@ tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
     }
-    /* Of two items with the same key the later one must win, and requests can overtake each other.
-     */
+    /* The later of two items with one key must win, and requests can overtake each other. */
     const bool rises = tc_slice_cmp(tc_buf_slice(&p->highest), key) < 0;
     const bool repeats = !rises && is_pending(p, checksums[0]);
     if (rises)
