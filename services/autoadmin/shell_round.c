@@ -91,7 +91,7 @@ static void execute_plan(struct autoadmin *a, const struct shell_view *v) {
         if (actions[i].type == PLAN_CREATE_REPLICA)
             shell_create_replicas(&a->system, v, &actions[i], end - i, errs);
         else
-            errs[0] = shell_execute(&a->system, v, &actions[i]);
+            errs[0] = shell_execute(&a->system, v, &a->plan, &actions[i]);
         for (uint32_t k = i; k < end; k++)
             report_result(a, &actions[k], errs[k - i]);
     }

@@ -88,8 +88,7 @@ def test_storage(cluster, load):
         grow(cluster, service)
     for zone in "abc":
         cluster.scale_storage(zone, 3)
-    # Existing replicas move only off nodes that are at least half busy. Tables that are created together go to
-    # the node of each zone that has the fewest replicas.
+    # The existing replicas are too small to be moved. Autoadmin may not know the last nodes until the second batch.
     for _ in range(2):
         load.add_tables(6)
     for zone in "abc":

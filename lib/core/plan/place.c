@@ -7,6 +7,7 @@
 void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id) {
     p->s = s;
     memset(p->held, 0, s->node_count * sizeof p->held[0]);
+    memset(p->planned, 0, s->node_count * sizeof p->planned[0]);
     for (uint32_t i = 0; table_id != 0 && i < s->replica_count; i++)
         p->held[s->replicas[i].node_index] += s->replicas[i].table_id == table_id;
 }
@@ -37,10 +38,12 @@ static bool is_filling(const struct plan_node *n) {
 /* Return the node's weight relative to its spare space and time. A cost that rises with each
  * replica keeps a burst of new tables, which use neither yet, from all going to one node. A disk of
  * unknown size counts as half full. */
-static uint64_t cost_of(const struct plan_node *n) {
+static uint64_t cost_of(const struct plan_placer *p, uint32_t node) {
+    const struct plan_node *n = &p->s->nodes[node];
     const uint64_t used_percent =
         n->disk_bytes ? (uint64_t)plan_disk_used(n) / PLAN_PERMILLE / 10 : 50;
-    const uint64_t weight = (uint64_t)plan_weight(n->replica_count + 1, n->holdings.provisioned);
+    const uint64_t weight =
+        (uint64_t)plan_weight(n->replica_count + p->planned[node] + 1, n->holdings.provisioned);
     return weight * (n->busy > PLAN_BUSY ? n->busy : PLAN_BUSY) / (101 - used_percent);
 }
 
@@ -55,8 +58,8 @@ static bool goes_before(const struct plan_placer *p, uint32_t node, uint32_t oth
         return is_filling(b);
     if (p->held[node] != p->held[other])
         return p->held[node] < p->held[other];
-    if (p->s->tables_read && cost_of(a) != cost_of(b))
-        return cost_of(a) < cost_of(b);
+    if (p->s->tables_read && cost_of(p, node) != cost_of(p, other))
+        return cost_of(p, node) < cost_of(p, other);
     if (a->seed != b->seed)
         return a->seed;
     return tc_slice_cmp(a->store, b->store) < 0;
@@ -158,18 +161,28 @@ static void explain_halt(const struct plan_snapshot *s, const uint32_t *chosen,
     out->unplaceable = true;
 }
 
+static bool is_placement(enum plan_action_type type) {
+    return type == PLAN_PLACE || type == PLAN_PLACE_INDEX || type == PLAN_PLACE_MORE;
+}
+
+void plan_placer_expect(struct plan_placer *p, const struct plan_action *actions, uint32_t count) {
+    for (const struct plan_action *a = actions; a < actions + count; a++) {
+        if (a->type == PLAN_CREATE_REPLICA)
+            p->planned[a->node_index]++;
+        for (uint32_t i = 0; is_placement(a->type) && i < PLAN_REPLICAS_PER_GROUP; i++)
+            p->planned[a->nodes[i]]++;
+    }
+}
+
 bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out,
                       uint32_t *ret_nodes) {
     struct plan_placer placer;
     plan_placer_init(&placer, s, table_id);
+    plan_placer_expect(&placer, out->actions, out->count);
     if (plan_placer_pick(&placer, ret_nodes))
         return true;
     explain_halt(s, ret_nodes, out);
     return false;
-}
-
-static bool is_placement(enum plan_action_type type) {
-    return type == PLAN_PLACE || type == PLAN_PLACE_INDEX || type == PLAN_PLACE_MORE;
 }
 
 struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,

@@ -17,11 +17,14 @@
 
 struct plan_placer {
     const struct plan_snapshot *s;
-    uint32_t held[PLAN_NODES_MAX]; /* the table's replicas on each node */
+    uint32_t held[PLAN_NODES_MAX];    /* the table's replicas on each node */
+    uint32_t planned[PLAN_NODES_MAX]; /* other replicas that the node does not report yet */
 };
 
 /* Start from the replicas that the table already has. Pass 0 for a new table. */
 void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id);
+/* Count the replicas that the round's earlier actions name, which the snapshot lacks. */
+void plan_placer_expect(struct plan_placer *p, const struct plan_action *actions, uint32_t count);
 /* Choose the nodes of the next group. Return false if there are not enough zones. */
 bool plan_placer_pick(const struct plan_placer *p, uint32_t ret_nodes[PLAN_REPLICAS_PER_GROUP]);
 /* Count a group that was placed on these nodes. */

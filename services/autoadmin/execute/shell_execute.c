@@ -110,14 +110,14 @@ static tc_err request_merge(struct catalog *system, const struct shell_view *v,
 }
 
 tc_err shell_execute(struct catalog *system, const struct shell_view *v,
-                     const struct plan_action *a) {
+                     const struct plan_out *plan, const struct plan_action *a) {
     switch (a->type) {
     case PLAN_BOOTSTRAP:
         return shell_bootstrap(system, v, a);
     case PLAN_PLACE:
     case PLAN_PLACE_INDEX:
     case PLAN_PLACE_MORE:
-        return shell_place(system, v, a);
+        return shell_place(system, v, plan, a);
     case PLAN_CREATE_REPLICA:
         return create_recorded(system, v, a);
     case PLAN_SET_ACTIVE:

@@ -9,8 +9,9 @@ enum {
 };
 
 const char *shell_action_name(enum plan_action_type type);
-/* Returns TC_ESTALE if the state has changed since the snapshot, so that a new plan is needed. */
+/* Execute one of the plan's actions. Returns TC_ESTALE if the state has changed since the snapshot,
+ * so that a new plan is needed. */
 TC_MUST_USE tc_err shell_execute(struct catalog *system, const struct shell_view *v,
-                                 const struct plan_action *a);
+                                 const struct plan_out *plan, const struct plan_action *a);
 
 #endif

@@ -223,11 +223,12 @@ static tc_err place_more(struct placing *g, const struct plan_action *a) {
     return place_batch(g, NULL);
 }
 
-tc_err shell_place(struct catalog *system, const struct shell_view *v,
+tc_err shell_place(struct catalog *system, const struct shell_view *v, const struct plan_out *plan,
                    const struct plan_action *a) {
     struct placing g = {.system = system, .v = v};
     TC_TRY(shell_table_copy(v, a->table_index, &g.table));
     plan_placer_init(&g.placer, &v->snapshot, a->table_id);
+    plan_placer_expect(&g.placer, plan->actions, (uint32_t)(a - plan->actions));
     memcpy(g.nodes, a->nodes, sizeof g.nodes);
     tc_err err = a->type == PLAN_PLACE         ? place_table(&g, a)
                  : a->type == PLAN_PLACE_INDEX ? place_index(&g, a)

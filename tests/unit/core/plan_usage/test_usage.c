@@ -222,6 +222,22 @@ static void new_groups_go_where_there_is_room(void **state) {
     assert_int_equal(placed_in_zone_b(), B1);
 }
 
+static void tables_of_one_round_go_to_different_nodes(void **state) {
+    (void)state;
+    const struct plan_table new = {.status = PLAN_CREATING, .rcu = 1, .wcu = 1};
+    const struct plan_table burst[] = {new, new, new, new, new, new};
+    unsigned counts[PLAN_NODES_MAX] = {0};
+    s.tables = burst;
+    s.table_count = 6;
+    nodes[B1].replica_count = nodes[B2].replica_count = 0;
+    plan_step(&s, &out);
+    for (const struct plan_action *a = out.actions; a < out.actions + out.count; a++)
+        for (size_t i = 0; a->type == PLAN_PLACE && i < PLAN_REPLICAS_PER_GROUP; i++)
+            counts[a->nodes[i]]++;
+    assert_int_equal(counts[B1], 3);
+    assert_int_equal(counts[B2], 3);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         TEST(only_a_useful_replica_leaves_a_fuller_disk),
@@ -237,6 +253,7 @@ int main(void) {
         TEST(leaders_are_balanced_while_replicas_move),
         TEST(a_deleted_replica_counts_until_its_space_is_freed),
         TEST(new_groups_go_where_there_is_room),
+        TEST(tables_of_one_round_go_to_different_nodes),
     };
     return cmocka_run_group_tests_name("plan usage", tests, NULL, NULL);
 }
