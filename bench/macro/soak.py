@@ -14,8 +14,8 @@ thirds. A series is flat if its median in the last third exceeds that in the fir
   disk use per live byte    15 %
 
 Memory excludes the pages of program files, whose eviction would hide growth.
-Live bytes are the sizes of the permanent tables and indexes in both regions. The archive keeps bundles for a fixed hour after their last use, so they
-are plotted separately, and judged only after a warm-up of at least 90 minutes.
+Live bytes are the sizes of the permanent tables and indexes in both regions. The warm-up must last 30 minutes, because the first index
+tombstones expire then, and because a bundle is needed for almost as long.
 
 The exit status is 1 if a series is not flat, a request or task fails, a daemon exits, or a scrub finds damage. None of these ends the run, but Ctrl-C
 does. The plot and the daemons' logs are saved next to the samples.
@@ -38,7 +38,7 @@ from functools import partial
 from orders import Json, percentile
 from regions import NAMES, Region
 from soak_load import REQUESTS, Load, failure_of
-from soak_report import BUNDLES, report
+from soak_report import report
 from streams import PORT
 from streams_cluster import running_cluster
 
@@ -89,7 +89,7 @@ def sample_disk(load: Load, sample: Json) -> None:
     if all(table["TableSizeBytes"] for table in tables):  # a new table's size is not known yet
         stores, archive = (sum(size for name, size in used.items() if name.startswith(top)) for top in ("storage/", "archive/"))
         sample["stores"] = {"three replicas": (stores - used["storage/wal"]) / live, "three logs": used["storage/wal"] / live}
-        sample["archive"] = {"without bundles": (archive - used["archive/bundles"]) / live, BUNDLES: used["archive/bundles"] / live}
+        sample["archive"] = {"without bundles": (archive - used["archive/bundles"]) / live, "bundles": used["archive/bundles"] / live}
 
 
 def sample_totals(load: Load, sample: Json) -> None:
@@ -148,7 +148,7 @@ def main() -> int:
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("build", type=pathlib.Path)
     p.add_argument("--minutes", type=float, default=60)
-    p.add_argument("--warm-up", type=float, help="in minutes; default: a third of the run")
+    p.add_argument("--warm-up", type=float, help="in minutes; default: half of the run")
     p.add_argument("--cycle", type=float, default=120, help="seconds for one cycle of tasks; retention and sampling are proportional to it")
     p.add_argument("--redraw", type=pathlib.Path, metavar="SAMPLES", help="only judge and plot these samples, even while their run continues")
     args = p.parse_args()

@@ -9,7 +9,6 @@ import statistics
 from orders import Json, percentile
 from soak_load import REQUESTS
 
-BUNDLES, BUNDLES_STEADY_MINUTES = "archive bundles", 90  # a bundle is needed for up to half an hour, and deleted an hour later
 Series = dict[str, list[tuple[float, float]]]  # minute and value, by name
 
 
@@ -62,9 +61,7 @@ def judge(panel: Panel, warm_up: float, end: float) -> bool:
     for name, points in panel.series.items():
         early, late = (statistics.median([value for at, value in points if since <= at <= until] or [math.nan])
                        for since, until in ((warm_up, warm_up + third), (end - third, end)))
-        if name == BUNDLES and warm_up < BUNDLES_STEADY_MINUTES:
-            verdict = f"not judged: needs a warm-up of {BUNDLES_STEADY_MINUTES} minutes"
-        elif late <= early * (1 + panel.growth) + panel.allowance:
+        if late <= early * (1 + panel.growth) + panel.allowance:
             verdict = "flat"
         else:
             verdict, passed = "TOO FEW SAMPLES" if math.isnan(early + late) else "NOT FLAT", False
@@ -95,7 +92,7 @@ def draw(panels: list[Panel], warm_up: float, title: str, path: pathlib.Path) ->
 def report(samples: list[Json], warm_up: float | None, plot: pathlib.Path) -> bool:
     """Print the early and the late median of each series, draw the plot, and return whether the run passed."""
     end, panels = samples[-1]["seconds"] / 60, panels_of(samples)
-    warm_up = end / 3 if warm_up is None else warm_up
+    warm_up = end / 2 if warm_up is None else warm_up
     flat = all([judge(panel, warm_up, end) for panel in panels])
     done = collections.Counter(name for sample in samples for name, values in sample["ms"].items() for _ in values)
     failures = collections.Counter(failure for sample in samples for failure in sample["failures"])
@@ -106,5 +103,5 @@ def report(samples: list[Json], warm_up: float | None, plot: pathlib.Path) -> bo
         print(f"FAILED ({count}): {failure}")
     summary = f"{sum(done[name] for name in REQUESTS):,} requests in {end:.0f} minutes, {failures.total():,} failures"
     draw(panels, warm_up, f"{summary} (the warm-up is shaded)", plot)
-    print(f"{summary}; {'every' if flat else 'not every'} judged series is flat; the plot is {plot}")
+    print(f"{summary}; {'every' if flat else 'not every'} series is flat; the plot is {plot}")
     return flat and not failures
