@@ -88,6 +88,7 @@ static tc_err start_serving(struct archiver *a) {
                                    .queue_max_bytes = a->options.queue_bytes,
                                    .bundle_wait_ms = a->options.bundle_wait_ms,
                                    .bundle_hold_bytes = a->options.bundle_hold_bytes,
+                                   .trim_delay_ms = a->options.trim_delay_ms,
                                    .log = d->log,
                                    .metrics = &a->metrics};
     const struct rpc_method health = daemon_health_method(&a->rpc.health);

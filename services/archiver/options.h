@@ -17,6 +17,8 @@
     X(U64, bundle_hold_bytes, "128M", 1048576, 17179869184, "bytes",                               \
       "memory for log entries that are archived only in bundles; above this limit, the entries "   \
       "of the largest groups are rewritten as segments")                                           \
+    X(DURATION, trim_delay_ms, "1h", 0, 2592000000, "ms",                                          \
+      "how long an obsolete bundle is kept, so that its readers can finish")                       \
     X(BOOL, reset_lost_archive, "false", 0, 0, "",                                                 \
       "start a new archive for each group whose archive is permanently lost; set this for one "    \
       "run only")                                                                                  \

@@ -159,6 +159,7 @@ tc_err offers_start(struct offers *o, const struct offers_config *config) {
     intake_require_owner(o->intake);
     if (config->bundle_hold_bytes > 0)
         intake_hold_bytes(o->intake, config->bundle_hold_bytes);
+    intake_delete_after(o->intake, config->trim_delay_ms);
     if (config->begin_anew)
         intake_reset_lost_archive(o->intake);
     if (config->startup_err != TC_OK)

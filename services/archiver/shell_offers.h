@@ -68,6 +68,7 @@ struct offers_config {
     uint64_t queue_max_bytes;
     uint64_t bundle_wait_ms;    /* how long small uploads are collected */
     uint64_t bundle_hold_bytes; /* see intake_hold_bytes; 0 keeps the default */
+    uint64_t trim_delay_ms;     /* see intake_delete_after */
     struct daemon_log *log;
     struct archiver_metrics *metrics;
 };

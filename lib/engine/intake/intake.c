@@ -10,6 +10,7 @@
 
 enum {
     HOLD_BYTES = 128 << 20,
+    DELETE_AFTER_MS = 60 * 60 * 1000,
     PROBLEM_SWEEPS = 48, /* an idle group stays on the status page this long if it has a problem */
 };
 
@@ -48,6 +49,7 @@ struct intake *intake_new(struct objstore *store, bool compress) {
     in->store = store;
     in->compress = compress;
     in->hold_bytes = HOLD_BYTES;
+    in->delete_after_ms = DELETE_AFTER_MS;
     in->tails = archive_tails_new(store);
     in->tails->touched = invalidate_group;
     in->tails->skipped = invalidate_idle_groups;
@@ -58,6 +60,10 @@ struct intake *intake_new(struct objstore *store, bool compress) {
 
 void intake_hold_bytes(struct intake *in, uint64_t bytes) {
     in->hold_bytes = bytes;
+}
+
+void intake_delete_after(struct intake *in, uint64_t delay_ms) {
+    in->delete_after_ms = delay_ms;
 }
 
 static void free_group(struct intake_group *g) {

@@ -139,6 +139,8 @@ void intake_require_owner(struct intake *in);
 /* Limit the total size of the tails in memory to about `bytes`. Above that, the largest tails are
  * compacted into segments. */
 void intake_hold_bytes(struct intake *in, uint64_t bytes);
+/* Keep obsolete bundles for `delay_ms` instead of an hour, so that their readers can finish. */
+void intake_delete_after(struct intake *in, uint64_t delay_ms);
 void intake_free(struct intake *in);
 
 /* Process one offer. After an error ret_reply is unchanged, and intake_error_text returns the

@@ -1,6 +1,7 @@
 /* Background maintenance: compacts large tails into segments and deletes obsolete bundles. */
 #include "engine/intake/intake_private.h"
 
+#include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
 
@@ -13,8 +14,6 @@ enum {
 
 /* A tail that has had no write for this long is unlikely to grow soon. */
 #define IDLE_MS (UINT64_C(24) * 60 * 60 * 1000)
-/* How long an obsolete bundle is kept. */
-#define DELETE_DELAY_MS (UINT64_C(60) * 60 * 1000)
 
 /* Return false if a restore has invalidated the cached tails, or if the check for one failed.
  */
@@ -131,18 +130,27 @@ static tc_err delete_bundle_batch(struct intake *in) {
     return TC_OK;
 }
 
-/* Delete obsolete bundles after a delay that lets their readers finish. Return false if none were
- * due. */
-static bool delete_obsolete_bundles(struct intake *in, uint64_t now_ms) {
+/* Make in->old.floor follow the floor with the deletion delay. */
+static void follow_floor(struct intake *in, uint64_t now_ms) {
     struct intake_old_bundles *o = &in->old;
-    bool done = o->lowest >= o->floor;
-    if (o->floor == 0 || (done && o->floor < in->tails->floor) || now_ms < o->since_ms) {
-        o->floor = in->tails->floor;
-        o->since_ms = now_ms;
-        return false;
+    while (o->sample_count > 0 && o->samples[o->sample_count - 1].at_ms > now_ms)
+        o->sample_count--; /* the clock was set back */
+    while (o->sample_count > 0 && now_ms - o->samples[0].at_ms >= in->delete_after_ms) {
+        o->floor = o->samples[0].floor;
+        memmove(o->samples, o->samples + 1, --o->sample_count * sizeof *o->samples);
     }
-    return !done && now_ms - o->since_ms >= DELETE_DELAY_MS && is_current(in) &&
-           delete_bundle_batch(in) == TC_OK;
+    const uint64_t interval_ms = in->delete_after_ms / INTAKE_FLOOR_SAMPLES;
+    if (o->sample_count == 0 || now_ms - o->samples[o->sample_count - 1].at_ms > interval_ms) {
+        TC_ASSERT(o->sample_count < INTAKE_FLOOR_SAMPLES);
+        o->samples[o->sample_count++] = (struct intake_floor_sample){in->tails->floor, now_ms};
+    }
+}
+
+/* Delete obsolete bundles after a delay that lets their readers finish. Return false if none were
+ * deleted. */
+static bool delete_obsolete_bundles(struct intake *in, uint64_t now_ms) {
+    follow_floor(in, now_ms);
+    return in->old.lowest < in->old.floor && is_current(in) && delete_bundle_batch(in) == TC_OK;
 }
 
 bool intake_maintain(struct intake *in, uint64_t now_ms) {
@@ -150,10 +158,10 @@ bool intake_maintain(struct intake *in, uint64_t now_ms) {
     intake__forget_idle(in, now_ms);
     if (!in->tails_known || (in->requires_owner && !in->owner.proven))
         return false;
+    if (delete_obsolete_bundles(in, now_ms)) /* first, because tails may be due all the time */
+        return true;
     struct archive_tail *tail = choose_tail(in, now_ms);
-    if (tail == NULL)
-        return delete_obsolete_bundles(in, now_ms);
-    if (!is_current(in))
+    if (tail == NULL || !is_current(in))
         return false;
     tc_err err = compact_tail(in, tail, now_ms);
     return err == TC_OK || err == TC_ESTALE;

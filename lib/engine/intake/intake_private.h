@@ -9,7 +9,8 @@
 #include "engine/intake/intake.h"
 
 enum {
-    INTAKE_LIVE_MAX = 512, /* approximate limit on bundles that are still needed */
+    INTAKE_LIVE_MAX = 512,     /* approximate limit on bundles that are still needed */
+    INTAKE_FLOOR_SAMPLES = 32, /* samples of the floor during one deletion delay */
 };
 
 struct intake_replica {
@@ -79,6 +80,7 @@ struct intake {
         INTAKE_IF_ABSENT_IGNORED
     } if_absent; /* whether the store supports put-if-absent, which bundles require */
     uint64_t hold_bytes;
+    uint64_t delete_after_ms;
     struct tc_buf due_tails; /* the next tails to compact; see intake_compact.c */
     uint64_t swept_ms;       /* when idle groups were last forgotten */
     struct tc_list pending_groups;
@@ -87,8 +89,11 @@ struct intake {
     bool awaited; /* a caller is waiting for some of the pending entries */
     struct intake_old_bundles {
         uint64_t lowest; /* lowest bundle that may still exist; 0: not listed yet */
-        uint64_t floor;  /* bundles below this have been obsolete since since_ms */
-        uint64_t since_ms;
+        uint64_t floor;  /* bundles below this may be deleted */
+        struct intake_floor_sample {
+            uint64_t floor, at_ms;
+        } samples[INTAKE_FLOOR_SAMPLES]; /* those within the deletion delay, oldest first */
+        size_t sample_count;
     } old;
 };
 

@@ -137,8 +137,10 @@ static void add_lifetime_args(struct suite_proc *p) {
     }
     if (strcmp(p->kind, "storage") == 0)
         suite_proc_arg(p, "--bundle-age-ms=300ms");
-    if (strcmp(p->kind, "archiver") == 0)
+    if (strcmp(p->kind, "archiver") == 0) {
         suite_proc_arg(p, "--bundle-wait-ms=50ms");
+        suite_proc_arg(p, "--trim-delay-ms=3s");
+    }
     if (strcmp(p->kind, "autoadmin") == 0 && p->suite->swarm.partition_bytes > 0)
         suite_proc_arg(p, "--partition-bytes=%u", p->suite->swarm.partition_bytes);
     if (strcmp(p->kind, "router") == 0 && p->suite->seed % 5 == 0) {

@@ -160,6 +160,40 @@ static uint64_t floor_of_bundle(struct world *w, uint64_t number) {
     return b.floor;
 }
 
+static bool has_bundle(struct world *w, uint64_t number) {
+    char key[ARCHIVE_OBJECT_KEY_BYTES];
+    struct tc_buf object = {0};
+    archive_bundle_key(number, key);
+    tc_err err = objstore_get(w->honest, key, &object);
+    tc_buf_deinit(&object);
+    return err == TC_OK;
+}
+
+/* Each minute adds a bundle. Maintenance gets few steps, so that a tail is always due. */
+static void test_obsolete_bundles_last_an_hour(void **state) {
+    (void)state;
+    struct world *w = world_new(3);
+    uint64_t floors[400] = {0};
+    bool waits;
+    intake_hold_bytes(w->in[0], 1);
+    for (uint64_t minute = 0; minute < sizeof floors / sizeof *floors; minute++) {
+        for (uint64_t id = 1; id <= 4; id++)
+            OK(world_offer(w, 0, id, 1, &waits));
+        OK(world_flush(w, 0));
+        floors[minute] = minute > 0 ? floor_of_bundle(w, minute) : 0;
+        for (int step = 0; step < 3; step++)
+            (void)world_maintain(w, 0);
+        if (minute > 70) {
+            assert_true(floors[minute - 63] > 1);
+            assert_false(has_bundle(w, floors[minute - 63] - 1));
+            assert_true(has_bundle(w, floors[minute - 60]));
+        }
+        w->now_ms += 60000;
+    }
+    world_check(w, 1);
+    world_free(w);
+}
+
 /* One archiver turns the oldest tail into a segment, while the other still holds it. The bundles
  * below the higher floor will be deleted, so no later bundle may claim that they are needed. */
 static void test_floor_never_falls(void **state) {
@@ -268,6 +302,7 @@ int main(void) {
         cmocka_unit_test(test_rejects_invalid_bundles),
         cmocka_unit_test(test_responds_after_the_bundle),
         cmocka_unit_test(test_slow_archiver),
+        cmocka_unit_test(test_obsolete_bundles_last_an_hour),
         cmocka_unit_test(test_floor_never_falls),
         cmocka_unit_test(test_damaged_bundle),
         cmocka_unit_test(test_random),
