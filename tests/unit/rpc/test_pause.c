@@ -22,6 +22,7 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
 }
 
 static _Thread_local int sockets_without_event;
+static _Thread_local bool events_arrive_during_waits;
 
 /* Imitates ready sockets that hold no whole message. Each uses up one call that does not block. */
 grpc_event grpc_completion_queue_next(grpc_completion_queue *cq, gpr_timespec deadline,
@@ -30,6 +31,9 @@ grpc_event grpc_completion_queue_next(grpc_completion_queue *cq, gpr_timespec de
         sockets_without_event--;
         return (grpc_event){.type = GRPC_QUEUE_TIMEOUT};
     }
+    if (events_arrive_during_waits &&
+        gpr_time_cmp(deadline, gpr_inf_past(deadline.clock_type)) == 0)
+        return (grpc_event){.type = GRPC_QUEUE_TIMEOUT};
     grpc_event (*next)(grpc_completion_queue *, gpr_timespec, void *) = NULL;
     *(void **)&next = dlsym(RTLD_NEXT, "grpc_completion_queue_next");
     return next(cq, deadline, reserved);
@@ -42,10 +46,12 @@ struct pair {
     pthread_t poller;
     atomic_bool wakes_itself, stops;
     bool is_busy;
+    bool is_idle; /* never finds a waiting message, which it would take for load */
 };
 
 static void *poll_server(void *arg) {
     struct pair *p = arg;
+    events_arrive_during_waits = p->is_idle;
     rpc_poll_begin(p->server->rpc);
     while (!p->stops) {
         if (p->wakes_itself)
@@ -98,10 +104,11 @@ static void exchange(struct pair *p, int count) {
     }
 }
 
-/* Without the pauses, each side would also write a window update for each message. */
+/* Without the pauses, each side would also write a window update for each message. A server
+ * pauses only under light load. */
 void test_an_exchange_takes_two_writes(void **state) {
     (void)state;
-    struct pair p = {0};
+    struct pair p = {.is_idle = true};
     start_pair(&p);
     int before = write_count;
     exchange(&p, EXCHANGES);
