@@ -38,12 +38,12 @@ def lose_the_end_of_one_log(cluster, db):
     transfer(db, ("kept", "c"), ("kept", "d"))
     balances(db)  # a consistent read commits the locks
 
-    def leader():
-        return next(r for r in cluster.partitions() if r["table"] == "kept" and r["role"] == "leader")
-    needed = leader()["commit"]
+    def highest(index):
+        return max(r[index] for r in cluster.partitions() if r["table"] == "kept")
+    needed = highest("commit")
     for _ in range(4):
         db.put_item(TableName="kept", Item={"pk": {"S": "document"}, "body": {"B": os.urandom(390000)}})
-    wait_for("one log is archived", 30, lambda: leader()["archived"] >= needed)
+    wait_for("one log is archived", 30, lambda: highest("archived") >= needed)
     cluster.kill("storage-b", "storage-c")
     for node in ("storage-b", "storage-c"):
         shutil.rmtree(cluster.data / node)

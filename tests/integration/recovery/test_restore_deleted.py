@@ -2,7 +2,7 @@
 import os
 import signal
 
-from conftest import make_table, start, wait_for
+from conftest import make_table, start, unarchived, wait_for
 from test_archive_owner import QUICK, wait_for_restore_point, write
 from test_disaster import lose_everything
 from test_restore_undo import restore
@@ -24,7 +24,7 @@ def test_a_table_deleted_while_a_node_is_down_needs_no_consent(request):
         os.kill(cluster.pid("scrubber-a"), signal.SIGSTOP)  # so that it has a newer point to record after the deletion
         for key in "abc":
             write(db, "orders", [key])
-            wait_for("the archive to advance", 60, lambda: all(r["archived"] >= r["commit"] for r in replicas("orders")))
+            wait_for("the archive to advance", 60, lambda: not unarchived(replicas("orders")))
         cluster.kill("archiver-a")
         db.delete_table(TableName="orders")
         wait_for("the replicas to be removed", 60, lambda: not replicas("orders"))
