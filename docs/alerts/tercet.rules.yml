@@ -398,6 +398,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write to the archive; its /readyz page shows the object store's error"
           runbook: docs/runbooks/archive-down.md
+      - alert: TercetBundlesNotDeleted
+        expr: tercet_archiver_trim_failing == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot delete old bundles, so the archive grows; its log shows the cause"
+          runbook: docs/runbooks/archive-down.md
       - alert: TercetArchiveDoubted
         expr: increase(tercet_archiver_listings_refused_total[10m]) > 0
         for: 5m

@@ -16,6 +16,7 @@
     X(COUNTER, bundled_runs_total, "", "", "batches of log entries archived in bundles")           \
     X(COUNTER, bundles_damaged_total, "", "",                                                      \
       "times that a bundle was missing or unreadable at startup; should be zero")                  \
+    X(COUNTER, trims_failed_total, "", "", "failed attempts to delete obsolete bundles")           \
     X(COUNTER, entries_total, "", "", "log entries archived")                                      \
     X(COUNTER, entries_read_total, "", "",                                                         \
       "archived log entries sent to replicas that could not get them from a peer")                 \
@@ -48,6 +49,7 @@
     X(COUNTER, groups_forgotten_total, "", "",                                                     \
       "groups whose cached state was dropped because they were idle or had ended")                 \
     X(GAUGE, groups, "", "", "groups whose state is cached")                                       \
+    X(GAUGE, trim_failing, "", "", "1 if the latest attempt to delete obsolete bundles failed")    \
     X(GAUGE, late_groups, "", "", "groups whose latest upload could not be archived")              \
     X(GAUGE, late_seconds, "seconds", "",                                                          \
       "how long archiving has been failing, for the group that has been failing longest")          \

@@ -73,7 +73,11 @@ uint64_t offers__maintain(struct offers *o, uint64_t now_ns) {
         until_ns = o->flush_ns;
     bool more = now_ns >= o->maintain_ns;
     while (more && daemon_now_ns() < until_ns) {
+        const uint64_t failures = intake_counters(o->intake)->trims_failed;
         more = intake_maintain(o->intake, posix_wall_ms());
+        if (intake_counters(o->intake)->trims_failed != failures)
+            DAEMON_WARN(o->log, "cannot delete old bundles: why=\"%s\"",
+                        intake_error_text(o->intake, TC_EUNAVAILABLE));
         offers__check_invariants(o);
         o->maintain_ns = daemon_now_ns() + (more ? 0 : MAINTAIN_INTERVAL_NS);
     }

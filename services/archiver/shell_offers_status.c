@@ -14,6 +14,7 @@ void offers__report_metrics(struct offers *o) {
 #undef X
     o->reported = *now;
     daemon_metric_set(o->metrics->groups, (int64_t)intake_group_count(o->intake));
+    daemon_metric_set(o->metrics->trim_failing, intake_trim_is_failing(o->intake));
     daemon_metric_set(o->metrics->queued_bytes,
                       (int64_t)__atomic_load_n(&o->queued_bytes, __ATOMIC_RELAXED));
 }

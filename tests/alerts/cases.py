@@ -19,7 +19,7 @@ GAUGES = {
         "replicas_rolled_back": 0, "replicas_diverged": 0, "replicas_behind_archive": 0, "replicas_with_archive_gap": 0,
         "transaction_age_seconds": 0, "extra_refused_permille": 0},
     "router": {"serving": 1, "identity_age_seconds": 0, "identity_unavailable": 0, "https_certificate_end_seconds": 0},
-    "archiver": {"late_seconds": 0},
+    "archiver": {"trim_failing": 0, "late_seconds": 0},
     "scrubber": {"jobs_enabled": 0, "job_stalled_seconds": 0, "groups_damaged": 0, "groups_not_run": 0, "moment_seconds": 6,
                  "test_restore_overdue_seconds": 0, "deep_overdue_seconds": 0, "archive_failing_groups": 0,
                  "regions_differing_groups": 0,
@@ -214,6 +214,7 @@ CASES = {
     "a transaction is stuck": (storage("transaction_age_seconds", "0+60"), {2: "", 4: "TercetTransactionStuck"}),
     "a wrong clock": (storage("clock_wrong", "1"), {0: "TercetClockWrong"}),
     "the object store fails": ({metric("archiver-a", "late_seconds"): "0+60"}, {3: "", 7: "TercetArchiveFails"}),
+    "deletions are denied": ({metric("archiver-a", "trim_failing"): "1"}, {10: "", 17: "TercetBundlesNotDeleted"}),
     "the object store lists too little": ({metric("archiver-a", "listings_refused_total"): "0+6"}, {7: "TercetArchiveDoubted"}),
     "two copies of a log differ": ({metric("archiver-a", "replicas_differ_total"): "1"}, {1: "TercetArchiveDiffers"}),
 }

@@ -135,6 +135,8 @@ static const struct rule rules[] = {
      "the archive lacks objects that were stored", CHECK_ARCHIVE("TercetArchiveDoubted")},
     {"tercet_archiver_late_groups", GAUGE, 0, "the logs of # groups cannot be archived",
      CHECK_ARCHIVE("TercetArchiveFails")},
+    {"tercet_archiver_trim_failing", GAUGE, 0, "old bundles cannot be deleted",
+     FOLLOW("TercetBundlesNotDeleted", "archive-down")},
     {"tercet_storage_archive_late_seconds", GAUGE, ARCHIVE_LAG_MAX_S,
      "log entries have been waiting for the archive for # s", CHECK_ARCHIVE("TercetArchiveLate")},
     {"tercet_scrubber_moment_seconds", GAUGE, ARCHIVE_LAG_MAX_S,

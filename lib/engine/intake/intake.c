@@ -37,6 +37,7 @@ static void invalidate_idle_groups(void *user) {
     struct intake *in = user;
     struct tc_slice key;
     void *value;
+    in->read_from = 0;
     for (size_t at = 0; tc_map_next(&in->groups, &at, &key, &value);) {
         struct intake_group *g = value;
         if (g->pending.last == 0)

@@ -106,6 +106,7 @@ struct intake_reply {
     X(bundle_bytes, "bytes of bundles written")                                                    \
     X(bundled_runs, "uploads stored in bundles, not counting rewritten tails")                     \
     X(bundles_damaged, "bundles found missing or unreadable")                                      \
+    X(trims_failed, "failed attempts to delete obsolete bundles")                                  \
     X(entries, "log entries archived")                                                             \
     X(entries_read, "archived entries sent to replicas")                                           \
     X(ranges_verified, "ranges in which a replica's log equals the archive")                       \
@@ -170,11 +171,14 @@ TC_MUST_USE tc_err intake_flush(struct intake *in, uint64_t now_ms);
  *            those of archive_manifest_load */
 TC_MUST_USE tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replica_id,
                                        uint64_t last, struct intake_reply *ret_reply);
-/* Run one step of background maintenance: forget idle groups, and compact one group's tail into a
- * segment or delete a few old bundles. Return false if there is nothing to do or the step failed.
+/* Run one step of background maintenance: forget idle groups, compact one group's tail into a
+ * segment, and delete a few old bundles. Return false if there is nothing to do or the step failed.
+ * If the step increments trims_failed, intake_error_text returns the reason.
  * Call this about once a second. Each call also causes the intake to check, at the next offer,
  * whether the cluster was restored, and to read new bundles for the next guards_election query. */
 bool intake_maintain(struct intake *in, uint64_t now_ms);
+/* Return true if the latest attempt to delete old bundles failed. */
+bool intake_trim_is_failing(const struct intake *in);
 
 /* Append one page of a group's archived entries, from `first` up to at most `last`, in the format
  * of archive_entry_encode. A page comes from a single segment, which is read and verified in full.

@@ -20,9 +20,26 @@ enum {
     SHARED_FLUSHES = 16,     /* flushes without another archiver's bundle until none is expected */
 };
 
+/* A bundle below the floor may have been left by a stalled archiver (see check_not_obsolete). No
+ * reader finds its entries, so they must not be acknowledged. After reading such a bundle, start
+ * again at the floor. */
+static tc_err refresh_tails(struct intake *in) {
+    struct archive_tails *t = in->tails;
+    if (in->tails_known)
+        in->read_from = t->number + 1;
+    TC_TRY(archive_tails_refresh(t));
+    const uint64_t floor = t->floor;
+    if (in->read_from == 0 || in->read_from >= floor)
+        return TC_OK;
+    archive_tails_clear(t);
+    t->number = floor - 1;
+    t->skipped(t->user);
+    return archive_tails_refresh(t);
+}
+
 tc_err intake__read_bundles(struct intake *in) {
     char key[ARCHIVE_OBJECT_KEY_BYTES];
-    tc_err err = archive_tails_refresh(in->tails);
+    tc_err err = refresh_tails(in);
     archive_bundle_key(in->tails->number, key);
     if (err == TC_OK && in->tails->number != 0 &&
         !TC_MUTANT("archiver-acks-unsynced-name")) /* its writer has synced all earlier bundles */

@@ -1,14 +1,10 @@
-/* Background maintenance: compacts large tails into segments and deletes obsolete bundles. */
+/* Background maintenance: compacts large tails into segments, and runs intake_trim.c. */
 #include "engine/intake/intake_private.h"
 
-#include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
 
-#include <stdlib.h>
-
 enum {
-    DELETED_MAX = 32,    /* bundles deleted per step */
     DUE_TAILS_MAX = 256, /* tails that are compacted after one search through all tails */
 };
 
@@ -20,8 +16,6 @@ enum {
 static bool is_current(struct intake *in) {
     return intake__check_timeline(in) == TC_OK && in->tails_known;
 }
-
-/* ---- segments */
 
 static bool is_old(const struct intake *in, const struct archive_tail *tail) {
     return tail->since + INTAKE_LIVE_MAX / 4 <= in->tails->number;
@@ -105,64 +99,20 @@ static tc_err compact_tail(struct intake *in, struct archive_tail *tail, uint64_
     return TC_OK;
 }
 
-/* ---- old bundles */
-
-static void note_lowest(void *user, const char *key, uint64_t size_bytes) {
-    uint64_t *lowest = user;
-    (void)size_bytes;
-    if (*lowest == 0)
-        *lowest = strtoull(key + strlen(ARCHIVE_BUNDLE_PREFIX), NULL, 10);
-}
-
-static tc_err delete_bundle_batch(struct intake *in) {
-    struct intake_old_bundles *o = &in->old;
-    char key[ARCHIVE_OBJECT_KEY_BYTES];
-    bool more = false;
-    if (o->lowest == 0)
-        TC_TRY(
-            objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, NULL, note_lowest, &o->lowest, &more));
-    o->lowest = o->lowest ? o->lowest : o->floor;
-    for (int i = 0; i < DELETED_MAX && o->lowest < o->floor; i++) {
-        archive_bundle_key(o->lowest, key);
-        TC_TRY(objstore_remove(in->store, key));
-        o->lowest++;
-    }
-    return TC_OK;
-}
-
-/* Make in->old.floor follow the floor with the deletion delay. */
-static void follow_floor(struct intake *in, uint64_t now_ms) {
-    struct intake_old_bundles *o = &in->old;
-    while (o->sample_count > 0 && o->samples[o->sample_count - 1].at_ms > now_ms)
-        o->sample_count--; /* the clock was set back */
-    while (o->sample_count > 0 && now_ms - o->samples[0].at_ms >= in->delete_after_ms) {
-        o->floor = o->samples[0].floor;
-        memmove(o->samples, o->samples + 1, --o->sample_count * sizeof *o->samples);
-    }
-    const uint64_t interval_ms = in->delete_after_ms / INTAKE_FLOOR_SAMPLES;
-    if (o->sample_count == 0 || now_ms - o->samples[o->sample_count - 1].at_ms > interval_ms) {
-        TC_ASSERT(o->sample_count < INTAKE_FLOOR_SAMPLES);
-        o->samples[o->sample_count++] = (struct intake_floor_sample){in->tails->floor, now_ms};
-    }
-}
-
-/* Delete obsolete bundles after a delay that lets their readers finish. Return false if none were
- * deleted. */
-static bool delete_obsolete_bundles(struct intake *in, uint64_t now_ms) {
-    follow_floor(in, now_ms);
-    return in->old.lowest < in->old.floor && is_current(in) && delete_bundle_batch(in) == TC_OK;
-}
-
-bool intake_maintain(struct intake *in, uint64_t now_ms) {
-    in->timeline_is_fresh = in->tails_are_fresh = in->owner.looked_up = false;
-    intake__forget_idle(in, now_ms);
-    if (!in->tails_known || (in->requires_owner && !in->owner.proven))
-        return false;
-    if (delete_obsolete_bundles(in, now_ms)) /* first, because tails may be due all the time */
-        return true;
+static bool compact_next_tail(struct intake *in, uint64_t now_ms) {
     struct archive_tail *tail = choose_tail(in, now_ms);
     if (tail == NULL || !is_current(in))
         return false;
     tc_err err = compact_tail(in, tail, now_ms);
     return err == TC_OK || err == TC_ESTALE;
+}
+
+/* Each step does both jobs, because either may have a long backlog. */
+bool intake_maintain(struct intake *in, uint64_t now_ms) {
+    in->timeline_is_fresh = in->tails_are_fresh = in->owner.looked_up = false;
+    intake__forget_idle(in, now_ms);
+    if (!in->tails_known || (in->requires_owner && !in->owner.proven))
+        return false;
+    const bool compacted = compact_next_tail(in, now_ms);
+    return intake__trim_bundles(in, now_ms) || compacted;
 }

@@ -9,8 +9,7 @@
 #include "engine/intake/intake.h"
 
 enum {
-    INTAKE_LIVE_MAX = 512,     /* approximate limit on bundles that are still needed */
-    INTAKE_FLOOR_SAMPLES = 32, /* samples of the floor during one deletion delay */
+    INTAKE_LIVE_MAX = 512, /* approximate limit on bundles that are still needed */
 };
 
 struct intake_replica {
@@ -73,6 +72,7 @@ struct intake {
     struct archive_tails *tails; /* the contents of all bundles up to the newest known one */
     bool tails_known;            /* the bundles have been read */
     bool tails_are_fresh;        /* they were read since the last intake_maintain */
+    uint64_t read_from;          /* the first bundle of the current read; 0: the floor */
     uint32_t shared_flushes;     /* how many more flushes begin by reading new bundles */
     enum {
         INTAKE_IF_ABSENT_UNKNOWN,
@@ -91,9 +91,9 @@ struct intake {
         uint64_t lowest; /* lowest bundle that may still exist; 0: not listed yet */
         uint64_t floor;  /* bundles below this may be deleted */
         struct intake_floor_sample {
-            uint64_t floor, at_ms;
-        } samples[INTAKE_FLOOR_SAMPLES]; /* those within the deletion delay, oldest first */
-        size_t sample_count;
+            uint64_t number, floor, at_ms;
+        } sample; /* the bundle whose floor applies next */
+        uint64_t failed_ms;
     } old;
 };
 
@@ -255,5 +255,10 @@ void intake__drop_pending(struct intake *in, struct intake_group *g);
  *   Errors   TC_ESTALE; those of objstore */
 TC_MUST_USE tc_err intake__follow_fork(struct intake *in, struct intake_group *g,
                                        const struct intake_offer *o);
+
+/* ---- intake_trim.c */
+
+/* Take one step toward deleting obsolete bundles. Return false if there is none or it failed. */
+bool intake__trim_bundles(struct intake *in, uint64_t now_ms);
 
 #endif

@@ -6,7 +6,7 @@ import pytest
 
 from conftest import http_get, make_table, start, wait_for
 from s3.faults import Plan
-from s3.mock_s3 import MockS3
+from s3.mock_s3 import KEY_ID, SECRET, MockS3
 from test_archive import CATCH_UP_S, QUICK, all_clean, lag
 from waiting import stays_true
 from workload import Load
@@ -112,3 +112,18 @@ def test_an_empty_listing_does_not_start_a_second_archive(s3_cluster, mock):
     wait_for("the archiver to be ready again", 30, lambda: ready(cluster)[0] == 200)
     all_clean(cluster)
     check_lines(mock)
+
+
+def test_a_bundle_that_cannot_be_deleted_is_reported(request):
+    env = {"TERCET_S3_KEY_ID": KEY_ID, "TERCET_S3_SECRET": SECRET, "TERCET_TRIM_DELAY_MS": "0", "TERCET_BUNDLE_AGE_MS": "100", "TERCET_BUNDLE_WAIT_MS": "10"}
+    with MockS3() as mock:
+        for cluster in start(request, "--archive", mock.url, env=env):
+            with Load(cluster):
+                first = wait_for("a bundle", 60, lambda: [key for key in list(mock.store.stored) if "bundles/" in key])[0]
+                mock.store.denied.add(first)
+                cluster.expect_alerts("TercetBundlesNotDeleted", seconds=180)
+                assert re.search("cannot delete old bundles.*AccessDenied", cluster.logs(1000))
+                mock.store.denied.clear()
+                cluster.one("stop", "archiver-a")  # which ends the pause before the next attempt
+                cluster.one("start", "archiver-a")
+                wait_for("the deletion", 180, lambda first=first: first not in mock.store.objects)

@@ -93,6 +93,7 @@ static const struct fault {
     {"TercetNoJobRunner", "backup", UNREADY},
     {"TercetMomentOld", "scrubber", "tercet_scrubber_moment_seconds 31"},
     {"TercetArchiveFails", "archiver", "tercet_archiver_late_groups 1"},
+    {"TercetBundlesNotDeleted", "archiver", "tercet_archiver_trim_failing 1"},
     {"TercetArchiveDoubted", "archiver", "tercet_archiver_listings_refused_total 1"},
     {"TercetArchiveDiffers", "archiver", "tercet_archiver_replicas_differ_total 1"},
     {"TercetIteratorAgeHigh", "trigger", "tercet_trigger_iterator_age_seconds{trigger=\"t\"} 3601"},

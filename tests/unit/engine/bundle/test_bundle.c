@@ -246,6 +246,7 @@ static void test_damaged_bundle(void **state) {
         while (world_maintain(w, 0)) {
         }
     }
+    assert_true(intake_counters(w->in[0])->trims_failed > 0);
     OK(sim_fs_flip(w->disk, path, 100, 1));
     world_restart(w, 0);
     OK(world_offer(w, 0, 1, 1, &waits));
@@ -267,6 +268,8 @@ static void run_random(uint64_t seed) {
         struct gate *g = &w->gates[i];
         uint64_t id = 1 + tc_prng_below(p, tc_prng_chance(p, 3, 4) ? 3 : WORLD_GROUPS);
         g->lists_late = late;
+        if (seed % 3 == 0)
+            intake_delete_after(w->in[i], 0);
         if (tc_prng_chance(p, 1, 40))
             g->left = tc_prng_below(p, 12);
         if (w->logs[id].committed + 20 < WORLD_LOG)
@@ -303,6 +306,12 @@ int main(void) {
         cmocka_unit_test(test_responds_after_the_bundle),
         cmocka_unit_test(test_slow_archiver),
         cmocka_unit_test(test_obsolete_bundles_last_an_hour),
+        cmocka_unit_test(test_trim_delay_spans_restarts),
+        cmocka_unit_test(test_trim_resumes_after_a_wrong_clock),
+        cmocka_unit_test(test_failed_trim_is_reported_and_retried),
+        cmocka_unit_test(test_trim_backlog_does_not_delay_compaction),
+        cmocka_unit_test(test_reused_number_with_a_stale_listing),
+        cmocka_unit_test(test_leftover_bundle_is_not_acknowledged),
         cmocka_unit_test(test_floor_never_falls),
         cmocka_unit_test(test_damaged_bundle),
         cmocka_unit_test(test_random),

@@ -75,6 +75,8 @@ static tc_err gate_list(struct objstore *o, const char *prefix, const char *afte
 static tc_err gate_remove(struct objstore *o, const char *key) {
     struct gate *g = as_gate(o);
     bool done;
+    if (g->denies_removal)
+        return TC_EUNAVAILABLE;
     bool alive = survives_call(g, &done);
     tc_err err = done ? objstore_remove(g->inner, key) : TC_EIO;
     return alive ? err : TC_EIO;

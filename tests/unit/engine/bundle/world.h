@@ -34,6 +34,7 @@ struct gate {
     uint64_t left;   /* calls until it is killed; UINT64_MAX: never */
     bool lists_late; /* listings are sometimes stale */
     bool hides_last; /* every listing lacks its last key */
+    bool denies_removal;
     /* If set, this is called once, before the next put returns. */
     void (*after_put)(void *user);
     void (*before_call)(void *user); /* may be NULL */
@@ -98,5 +99,13 @@ void test_election_guard_sees_what_another_archived(void **state);
 void test_election_guard_survives_deleted_bundles(void **state);
 void test_compacts_after_another_archiver(void **state);
 void test_reader_drops_obsolete_entries(void **state);
+
+/* test_trim.c */
+void test_trim_delay_spans_restarts(void **state);
+void test_trim_resumes_after_a_wrong_clock(void **state);
+void test_failed_trim_is_reported_and_retried(void **state);
+void test_trim_backlog_does_not_delay_compaction(void **state);
+void test_reused_number_with_a_stale_listing(void **state);
+void test_leftover_bundle_is_not_acknowledged(void **state);
 
 #endif
