@@ -7,7 +7,11 @@ tc_err view_open(struct view *v, struct cluster *c) {
     v->cluster = c;
     v->all_responded = cluster_request_reports(c) == c->storage_count;
     groups_of(c, &v->groups);
-    return records_open(&v->records, c, &v->groups);
+    TC_TRY(records_open(&v->records, c, &v->groups));
+    const Tercet__Pb__Directory *directory = v->records.directory;
+    for (size_t i = 0; v->all_responded && directory && i < directory->n_nodes; i++)
+        v->all_responded = !records_is_displaced(&v->records, c, directory->nodes[i]);
+    return TC_OK;
 }
 
 bool view_open_or_report(struct view *v, struct cluster *c) {

@@ -53,6 +53,32 @@ static void print_json_load(struct load_rates load) {
     emit_fixed("time_percent", load.time_percent, 1);
 }
 
+static void print_json_node(const char *addr, const char *node, bool responds,
+                            struct load_rates load) {
+    emit_object(NULL);
+    emit_text("address", addr);
+    emit_bool("answers", responds);
+    emit_text("node", node);
+    print_json_load(load);
+    emit_end();
+}
+
+/* Print the stopped nodes whose addresses other nodes have taken, and return their number. */
+static size_t print_displaced(const struct top *t, const struct records *r) {
+    size_t count = 0;
+    for (size_t i = 0; r->directory && i < r->directory->n_nodes; i++) {
+        const Tercet__Pb__DirectoryNode *n = r->directory->nodes[i];
+        if (!records_is_displaced(r, t->cluster, n))
+            continue;
+        if (t->json)
+            print_json_node(n->addr, n->node, /* responds= */ false, (struct load_rates){0});
+        else
+            printf("%-32s does not respond\n", n->node);
+        count++;
+    }
+    return count;
+}
+
 static void print_json(const struct top *t, const struct records *records) {
     const struct cluster *c = t->cluster;
     emit_object(NULL);
@@ -71,14 +97,10 @@ static void print_json(const struct top *t, const struct records *records) {
     }
     emit_end();
     emit_array("nodes");
-    for (size_t i = 0; i < c->storage_count; i++) {
-        emit_object(NULL);
-        emit_text("address", c->storage[i]);
-        emit_bool("answers", c->reports[i] != NULL);
-        emit_text("node", c->reports[i] ? c->reports[i]->node : "");
-        print_json_load(t->meter.nodes[i]);
-        emit_end();
-    }
+    for (size_t i = 0; i < c->storage_count; i++)
+        print_json_node(c->storage[i], c->reports[i] ? c->reports[i]->node : "",
+                        c->reports[i] != NULL, t->meter.nodes[i]);
+    (void)print_displaced(t, records);
     emit_end();
     emit_end();
 }
@@ -121,11 +143,12 @@ static size_t terminal_lines(void) {
 
 static void print_text(const struct top *t, const struct records *records) {
     bool terminal = isatty(STDOUT_FILENO);
-    size_t used = t->cluster->storage_count + HEAD_LINES, lines = terminal_lines();
-    size_t room = lines > used + 3 ? lines - used : 3;
     if (terminal)
         printf("\033[H\033[J"); /* clear the screen */
     print_nodes(t);
+    size_t displaced = print_displaced(t, records);
+    size_t used = t->cluster->storage_count + displaced + HEAD_LINES, lines = terminal_lines();
+    size_t room = lines > used + 3 ? lines - used : 3;
     printf("\n%-32s %9s %9s %9s %7s %10s %8s %6s  %s\n", "TABLE", "READS", "WRITES", "THROTTLED",
            "GROUPS", "ITEMS", "LAG", "TIME%", "HOTTEST");
     for (size_t i = 0; i < t->meter.table_count && i < room; i++)

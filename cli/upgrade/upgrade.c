@@ -52,21 +52,31 @@ static uint32_t lowest_readable_level(const struct view *v, const char **ret_by)
 
 /* ---- status */
 
-static void print_node(const struct view *v, size_t i, bool json) {
-    const Tercet__Pb__NodeInfoReply *r = v->cluster->reports[i];
+/* `r` is NULL if the node is unreachable. */
+static void print_node(const char *node, const char *addr, const Tercet__Pb__NodeInfoReply *r,
+                       bool json) {
     const char *version = r && r->version[0] ? r->version : r ? "before 0.1.0" : "unreachable";
     if (!json) {
-        printf("%-14s %-22s %-20s %6u\n", r ? r->node : "", v->cluster->storage[i], version,
-               r ? level_of(r) : 0);
+        printf("%-14s %-22s %-20s %6u\n", node, addr, version, r ? level_of(r) : 0);
         return;
     }
     emit_object(NULL);
-    emit_text("address", v->cluster->storage[i]);
+    emit_text("address", addr);
     emit_bool("answers", r != NULL);
-    emit_text("node", r ? r->node : "");
+    emit_text("node", node);
     emit_text("version", r ? r->version : "");
     emit_uint("format_level", r ? level_of(r) : 0);
     emit_end();
+}
+
+static void print_nodes(const struct view *v, bool json) {
+    const struct cluster *c = v->cluster;
+    const Tercet__Pb__Directory *directory = v->records.directory;
+    for (size_t i = 0; i < c->storage_count; i++)
+        print_node(c->reports[i] ? c->reports[i]->node : "", c->storage[i], c->reports[i], json);
+    for (size_t i = 0; directory && i < directory->n_nodes; i++)
+        if (records_is_displaced(&v->records, c, directory->nodes[i]))
+            print_node(directory->nodes[i]->node, directory->nodes[i]->addr, /* r= */ NULL, json);
 }
 
 static void print_next_step(const struct view *v) {
@@ -92,8 +102,7 @@ static int print_status(const struct view *v, bool json) {
     } else {
         printf("%-14s %-22s %-20s %6s\n", "NODE", "ADDRESS", "VERSION", "READS");
     }
-    for (size_t i = 0; i < v->cluster->storage_count; i++)
-        print_node(v, i, json);
+    print_nodes(v, json);
     if (json) {
         emit_end();
         emit_end();

@@ -180,6 +180,11 @@ def check_that_storage_c_is_shown_as_unreachable(hand, seed):
     expected = [("storage-a", "a", False), ("storage-b", "b", False), ("storage-c", "c", True)]
     nodes = tercet("nodes", "--json")
     assert (nodes.returncode, silence(json.loads(nodes.stdout))) == (1, expected)
+    for command in (("top", "--count", "1", "--interval", "1"), ("upgrade", "status")):
+        rows = json.loads(tercet(*command, "--json").stdout)["nodes"]
+        assert [row["answers"] for row in rows if row["node"] == "storage-c"] == [False], command
+        assert "\nstorage-c " in tercet(*command).stdout, command
+    assert tercet("partitions").returncode == 1
     assert "storage-c is unreachable" in tercet("upgrade", "finalize").stderr
     assert "storage-c" in tercet("encryption", "status", "--json").stdout
     port = hand.port()
