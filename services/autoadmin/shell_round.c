@@ -82,6 +82,8 @@ static void report_result(struct autoadmin *a, const struct plan_action *action,
 /* Actions run in order, except that consecutive replica creations run concurrently. */
 static void execute_plan(struct autoadmin *a, const struct shell_view *v) {
     const struct plan_action *actions = a->plan.actions;
+    struct plan_placer placer;
+    shell_placer_init(&placer, v, &a->plan);
     for (uint32_t i = 0, end = 0; i < a->plan.count; i = end) {
         tc_err errs[PLAN_ACTIONS_MAX];
         end = i + 1;
@@ -91,7 +93,7 @@ static void execute_plan(struct autoadmin *a, const struct shell_view *v) {
         if (actions[i].type == PLAN_CREATE_REPLICA)
             shell_create_replicas(&a->system, v, &actions[i], end - i, errs);
         else
-            errs[0] = shell_execute(&a->system, v, &a->plan, &actions[i]);
+            errs[0] = shell_execute(&a->system, v, &placer, &actions[i]);
         for (uint32_t k = i; k < end; k++)
             report_result(a, &actions[k], errs[k - i]);
     }

@@ -82,7 +82,7 @@ static struct plan_action *add_index_action(struct plan_out *out, enum plan_acti
 static void place_index(const struct plan_snapshot *s, uint32_t table, uint32_t index,
                         uint64_t *next_id, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    struct plan_action *a = plan__place(s, out, PLAN_PLACE_INDEX, 0);
+    struct plan_action *a = plan__place(s, out, PLAN_PLACE_INDEX);
     if (a == NULL)
         return;
     a->table_index = table;

@@ -1,20 +1,34 @@
 #include "core/plan/place.h"
 
+#include "base/assert.h"
 #include "core/plan/heal.h"
 #include "core/plan/plan_private.h"
 #include "core/plan/usage.h"
 
-void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id) {
+void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s) {
     p->s = s;
     memset(p->held, 0, s->node_count * sizeof p->held[0]);
     memset(p->planned, 0, s->node_count * sizeof p->planned[0]);
-    for (uint32_t i = 0; table_id != 0 && i < s->replica_count; i++)
+}
+
+void plan_placer_select(struct plan_placer *p, uint64_t table_id) {
+    const struct plan_snapshot *s = p->s;
+    memset(p->held, 0, s->node_count * sizeof p->held[0]);
+    for (uint32_t i = 0; i < s->replica_count; i++)
         p->held[s->replicas[i].node_index] += s->replicas[i].table_id == table_id;
 }
 
-void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP]) {
-    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++)
+void plan_placer_expect(struct plan_placer *p, uint32_t node, uint32_t provisioned) {
+    TC_ASSERT(node < p->s->node_count);
+    p->planned[node] += plan_weight(1, provisioned);
+}
+
+void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP],
+                     uint32_t provisioned) {
+    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++) {
+        plan_placer_expect(p, nodes[i], provisioned);
         p->held[nodes[i]]++;
+    }
 }
 
 static bool zone_used(const struct plan_snapshot *s, const uint32_t *chosen, uint32_t count,
@@ -43,7 +57,7 @@ static uint64_t cost_of(const struct plan_placer *p, uint32_t node) {
     const uint64_t used_percent =
         n->disk_bytes ? (uint64_t)plan_disk_used(n) / PLAN_PERMILLE / 10 : 50;
     const uint64_t weight =
-        (uint64_t)plan_weight(n->replica_count + p->planned[node] + 1, n->holdings.provisioned);
+        (uint64_t)(plan_weight(n->replica_count + 1, n->holdings.provisioned) + p->planned[node]);
     return weight * (n->busy > PLAN_BUSY ? n->busy : PLAN_BUSY) / (101 - used_percent);
 }
 
@@ -165,20 +179,9 @@ static bool is_placement(enum plan_action_type type) {
     return type == PLAN_PLACE || type == PLAN_PLACE_INDEX || type == PLAN_PLACE_MORE;
 }
 
-void plan_placer_expect(struct plan_placer *p, const struct plan_action *actions, uint32_t count) {
-    for (const struct plan_action *a = actions; a < actions + count; a++) {
-        if (a->type == PLAN_CREATE_REPLICA)
-            p->planned[a->node_index]++;
-        for (uint32_t i = 0; is_placement(a->type) && i < PLAN_REPLICAS_PER_GROUP; i++)
-            p->planned[a->nodes[i]]++;
-    }
-}
-
-bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out,
-                      uint32_t *ret_nodes) {
+bool plan__pick_nodes(const struct plan_snapshot *s, struct plan_out *out, uint32_t *ret_nodes) {
     struct plan_placer placer;
-    plan_placer_init(&placer, s, table_id);
-    plan_placer_expect(&placer, out->actions, out->count);
+    plan_placer_init(&placer, s);
     if (plan_placer_pick(&placer, ret_nodes))
         return true;
     explain_halt(s, ret_nodes, out);
@@ -186,15 +189,12 @@ bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct p
 }
 
 struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
-                                enum plan_action_type type, uint64_t table_id) {
+                                enum plan_action_type type) {
     uint32_t places = 0, nodes[PLAN_REPLICAS_PER_GROUP] = {0};
     for (uint32_t i = 0; i < out->count; i++)
         places += is_placement(out->actions[i].type);
     if (places >= PLAN_PLACES_MAX + s->partition_count / PLAN_PLACES_SHARE ||
-        !plan__pick_nodes(s, table_id, out, nodes))
+        !plan__pick_nodes(s, out, nodes))
         return NULL;
-    struct plan_action *a = plan__add(out, type);
-    if (a)
-        memcpy(a->nodes, nodes, sizeof nodes);
-    return a;
+    return plan__add(out, type);
 }

@@ -1,4 +1,4 @@
-/* plan_placer: chooses the nodes for the new groups of one table or global index.
+/* plan_placer: chooses the nodes for the new groups of one round, one table at a time.
  *
  * A group's replicas go to three zones. In each, the placer avoids disks that are filling up, and
  * prefers the node with the fewest replicas of this table, so that the table's load is spread even
@@ -17,18 +17,21 @@
 
 struct plan_placer {
     const struct plan_snapshot *s;
-    uint32_t held[PLAN_NODES_MAX];    /* the table's replicas on each node */
-    uint32_t planned[PLAN_NODES_MAX]; /* other replicas that the node does not report yet */
+    uint32_t held[PLAN_NODES_MAX];   /* the table's replicas on each node */
+    int64_t planned[PLAN_NODES_MAX]; /* the weight of replicas that the node does not report yet */
 };
 
-/* Start from the replicas that the table already has. Pass 0 for a new table. */
-void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s, uint64_t table_id);
-/* Count the replicas that the round's earlier actions name, which the snapshot lacks. */
-void plan_placer_expect(struct plan_placer *p, const struct plan_action *actions, uint32_t count);
+/* Start a round with a new table. */
+void plan_placer_init(struct plan_placer *p, const struct plan_snapshot *s);
+/* Continue with this table or global index, starting from the replicas that it already has. */
+void plan_placer_select(struct plan_placer *p, uint64_t table_id);
+/* Count a replica that the snapshot lacks. `provisioned` is as in plan_replica. */
+void plan_placer_expect(struct plan_placer *p, uint32_t node, uint32_t provisioned);
 /* Choose the nodes of the next group. Return false if there are not enough zones. */
 bool plan_placer_pick(const struct plan_placer *p, uint32_t ret_nodes[PLAN_REPLICAS_PER_GROUP]);
 /* Count a group that was placed on these nodes. */
-void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP]);
+void plan_placer_add(struct plan_placer *p, const uint32_t nodes[PLAN_REPLICAS_PER_GROUP],
+                     uint32_t provisioned);
 /* Return true if a group that its table lists has neither a placement record nor a replica. */
 bool plan_is_unplaced(const struct plan_snapshot *s, uint64_t group_id);
 

@@ -357,8 +357,8 @@ struct plan_action {
         /* PLACE: the group IDs are table_id + 1 to table_id + partition_count. Each global index's
          * ID and group IDs follow in the same way. */
         partition_count;
-    /* BOOTSTRAP: the node of each replica. PLACE, PLACE_INDEX, PLACE_MORE: the nodes of the first
-     * partition; core/plan/place.h chooses those of the others. */
+    /* BOOTSTRAP: the node of each replica. For PLACE, PLACE_INDEX and PLACE_MORE, the caller
+     * chooses the nodes with one placer for the whole plan (core/plan/place.h). */
     uint32_t nodes[PLAN_REPLICAS_PER_GROUP];
     uint32_t leader_node; /* CHANGE_REPLICA, HEAL_REPLICA, TRANSFER, SET_SCHEMA */
     uint32_t order_index;

@@ -53,13 +53,11 @@ bool plan__sync_schema(const struct plan_snapshot *s, uint32_t table, struct pla
 
 /* place.c */
 bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node);
-/* Choose the nodes for the next group of table_id, which is 0 for a new table. If that is
- * impossible, set out->halted and return false. */
-bool plan__pick_nodes(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out,
-                      uint32_t *ret_nodes);
+/* Choose the nodes for a new group. If that is impossible, set out->halted and return false. */
+bool plan__pick_nodes(const struct plan_snapshot *s, struct plan_out *out, uint32_t *ret_nodes);
 /* Append an action that places partitions. Return NULL if that is not possible in this round. */
 struct plan_action *plan__place(const struct plan_snapshot *s, struct plan_out *out,
-                                enum plan_action_type type, uint64_t table_id);
+                                enum plan_action_type type);
 
 /* grow.c */
 /* The groups of a table or global index, and how many it should have. */

@@ -109,15 +109,15 @@ static tc_err request_merge(struct catalog *system, const struct shell_view *v,
     return err == TC_EBUSY ? TC_OK : err;
 }
 
-tc_err shell_execute(struct catalog *system, const struct shell_view *v,
-                     const struct plan_out *plan, const struct plan_action *a) {
+tc_err shell_execute(struct catalog *system, const struct shell_view *v, struct plan_placer *placer,
+                     const struct plan_action *a) {
     switch (a->type) {
     case PLAN_BOOTSTRAP:
         return shell_bootstrap(system, v, a);
     case PLAN_PLACE:
     case PLAN_PLACE_INDEX:
     case PLAN_PLACE_MORE:
-        return shell_place(system, v, plan, a);
+        return shell_place(system, v, placer, a);
     case PLAN_CREATE_REPLICA:
         return create_recorded(system, v, a);
     case PLAN_SET_ACTIVE:

@@ -35,7 +35,7 @@ TC_MUST_USE tc_err shell_bootstrap(struct catalog *system, const struct shell_vi
                                    const struct plan_action *a);
 /* Execute PLAN_PLACE, PLAN_PLACE_INDEX or PLAN_PLACE_MORE. */
 TC_MUST_USE tc_err shell_place(struct catalog *system, const struct shell_view *v,
-                               const struct plan_out *plan, const struct plan_action *a);
+                               struct plan_placer *placer, const struct plan_action *a);
 
 /* shell_index.c */
 TC_MUST_USE tc_err shell_set_active(struct catalog *system, const struct shell_view *v,

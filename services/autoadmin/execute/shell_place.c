@@ -84,8 +84,8 @@ static void put_u64be(uint8_t bytes[8], uint64_t v) {
 struct placing {
     struct catalog *system;
     const struct shell_view *v;
-    struct plan_placer placer;
-    uint32_t nodes[PLAN_REPLICAS_PER_GROUP]; /* for the next group */
+    struct plan_placer *placer;
+    uint32_t nodes[PLAN_REPLICAS_PER_GROUP]; /* of the group that is being placed */
     struct shell_table table;
     struct tc_arena arena; /* the new lists of group ids */
 };
@@ -127,16 +127,18 @@ static tc_err place_batch(struct placing *g, const Tercet__Pb__IndexDescriptor *
     const Tercet__Pb__TableDescriptor *d = &g->table.d;
     struct run run = {.table_id = x ? x->table_id : d->table_id,
                       .count = (uint32_t)(x ? x->n_group_ids : d->n_group_ids)};
+    const uint32_t provisioned =
+        model_provisioned_per_group(d, x ? x->rcu : d->rcu, x ? x->wcu : d->wcu, run.count);
     tc_err err = x ? schema_append_index(d, &run.schema) : schema_append_table(d, &run.schema);
     for (uint32_t i = 0, placed = 0; err == TC_OK && i < run.count && placed < PLAN_PLACE_BATCH;
          i++) {
         if (!plan_is_unplaced(&g->v->snapshot, run.table_id + 1 + i))
             continue;
+        bool picked = plan_placer_pick(g->placer, g->nodes);
+        TC_ASSERT(picked); /* the plan has found enough zones in the same snapshot */
+        plan_placer_add(g->placer, g->nodes, provisioned);
         err = place_partition(g, &run, i);
         placed++;
-        plan_placer_add(&g->placer, g->nodes);
-        bool picked = plan_placer_pick(&g->placer, g->nodes);
-        TC_ASSERT(picked); /* the same zones were usable for the first group */
     }
     tc_buf_deinit(&run.schema);
     return err;
@@ -223,13 +225,22 @@ static tc_err place_more(struct placing *g, const struct plan_action *a) {
     return place_batch(g, NULL);
 }
 
-tc_err shell_place(struct catalog *system, const struct shell_view *v, const struct plan_out *plan,
+void shell_placer_init(struct plan_placer *placer, const struct shell_view *v,
+                       const struct plan_out *plan) {
+    plan_placer_init(placer, &v->snapshot);
+    for (const struct plan_action *a = plan->actions; a < plan->actions + plan->count; a++) {
+        size_t at;
+        if (a->type == PLAN_CREATE_REPLICA && shell_view_partition(v, a->group_id, &at))
+            plan_placer_expect(placer, a->node_index,
+                               model_provisioned(v->model, v->partitions[at]->table_id));
+    }
+}
+
+tc_err shell_place(struct catalog *system, const struct shell_view *v, struct plan_placer *placer,
                    const struct plan_action *a) {
-    struct placing g = {.system = system, .v = v};
+    struct placing g = {.system = system, .v = v, .placer = placer};
     TC_TRY(shell_table_copy(v, a->table_index, &g.table));
-    plan_placer_init(&g.placer, &v->snapshot, a->table_id);
-    plan_placer_expect(&g.placer, plan->actions, (uint32_t)(a - plan->actions));
-    memcpy(g.nodes, a->nodes, sizeof g.nodes);
+    plan_placer_select(placer, a->table_id);
     tc_err err = a->type == PLAN_PLACE         ? place_table(&g, a)
                  : a->type == PLAN_PLACE_INDEX ? place_index(&g, a)
                                                : place_more(&g, a);

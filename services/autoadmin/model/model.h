@@ -22,6 +22,7 @@
 #include "core/plan/usage.h"
 #include "engine/system/census.h"
 #include "engine/system/system.h"
+#include "proto/table.pb-c.h"
 
 /* The kinds of system records that the model keeps, in the order in which they are loaded. */
 enum model_kind {
@@ -226,6 +227,9 @@ struct model_group *model_group(const struct model *m, uint64_t group_id);
 struct model_table *model_table(const struct model *m, uint64_t table_id);
 /* Return plan_replica.provisioned for the groups with this table id. */
 uint32_t model_provisioned(const struct model *m, uint64_t table_id);
+/* Compute that value from the throughput of the table `d`, or of one of its global indexes. */
+uint32_t model_provisioned_per_group(const Tercet__Pb__TableDescriptor *d, uint64_t rcu,
+                                     uint64_t wcu, size_t group_count);
 
 static inline const struct model_replica *model_replicas(const struct model_group *g) {
     return g->replica_count > PLAN_REPLICAS_PER_GROUP ? g->replicas.many : g->replicas.few;

@@ -42,8 +42,8 @@ static void release_ids(struct model *m, struct model_table *t) {
 }
 
 /* A table that is still being split for its throughput has more than its partitions can serve. */
-static uint32_t provisioned_per_group(const Tercet__Pb__TableDescriptor *d, uint64_t rcu,
-                                      uint64_t wcu, size_t group_count) {
+uint32_t model_provisioned_per_group(const Tercet__Pb__TableDescriptor *d, uint64_t rcu,
+                                     uint64_t wcu, size_t group_count) {
     if (d->billing == TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND || group_count == 0)
         return 0;
     uint64_t permille = rcu * 1000 / PLAN_RCU_PER_PARTITION + wcu * 1000 / PLAN_WCU_PER_PARTITION;
@@ -101,10 +101,10 @@ static void describe_table(struct model *m, struct model_table *t,
     t->enabling = is_enabling(d);
     forget_shards(&t->shards);
     t->pending = d->status != ACTIVE || t->enabling || d->partitions_wanted > d->n_group_ids;
-    claim_id(m, t, d->table_id, provisioned_per_group(d, d->rcu, d->wcu, d->n_group_ids));
+    claim_id(m, t, d->table_id, model_provisioned_per_group(d, d->rcu, d->wcu, d->n_group_ids));
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        claim_id(m, t, x->table_id, provisioned_per_group(d, x->rcu, x->wcu, x->n_group_ids));
+        claim_id(m, t, x->table_id, model_provisioned_per_group(d, x->rcu, x->wcu, x->n_group_ids));
         t->pending = t->pending || x->status != ACTIVE;
     }
 }

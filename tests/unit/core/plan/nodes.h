@@ -2,7 +2,7 @@
 #ifndef TERCET_TESTS_PLAN_NODES_H
 #define TERCET_TESTS_PLAN_NODES_H
 
-#include "core/plan/plan.h"
+#include "core/plan/place.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,6 +27,15 @@ static void halts(const struct plan_snapshot *s) {
     plan_step(s, &out);
     assert_int_equal(out.count, 0);
     assert_non_null(out.halted);
+}
+
+/* Return the node of a new group's last member. */
+static inline uint32_t last_node(const struct plan_snapshot *s) {
+    static struct plan_placer placer;
+    uint32_t at[PLAN_REPLICAS_PER_GROUP];
+    plan_placer_init(&placer, s);
+    assert_true(plan_placer_pick(&placer, at));
+    return at[PLAN_REPLICAS_PER_GROUP - 1];
 }
 
 #endif

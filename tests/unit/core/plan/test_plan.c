@@ -24,7 +24,7 @@ static void new_table_is_recorded_before_it_is_created(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_PLACE);
     assert_int_equal(out.actions[0].table_id, 100);
     assert_int_equal(out.actions[0].partition_count, 1);
-    assert_int_equal(out.actions[0].nodes[2], 3); /* the emptier node of zone c */
+    assert_int_equal(last_node(&s), 3); /* the emptier node of zone c */
     assert_int_equal(out.actions[1].table_id, 102);
     assert_int_equal(out.actions[1].partition_count, 3);
 }
@@ -224,7 +224,7 @@ static void draining_node_is_given_nothing_new(void **state) {
     read_table(&s, &t, NULL);
     plan_step(&s, &out);
     assert_int_equal(out.actions[0].type, PLAN_PLACE);
-    assert_int_equal(out.actions[0].nodes[2], 3);
+    assert_int_equal(last_node(&s), 3);
     nodes[1].full = nodes[3].full = true;
     halts(&s);
 }

@@ -44,7 +44,7 @@ static void the_last_member_may_be_in_a_zone_that_is_down(void **state) {
     s.table_count = 1;
     plan_step(&s, &out);
     assert_true(out.count == 1 && out.actions[0].type == PLAN_PLACE);
-    assert_int_equal(out.actions[0].nodes[2], 0);
+    assert_int_equal(last_node(&s), 0);
     nodes[1].alive = false;
     halts_for(&s, 0, "unreachable");
 }
@@ -61,13 +61,13 @@ static void a_running_node_is_preferred_even_if_it_has_more_replicas(void **stat
     nodes[2].alive = false;
     nodes[3].replica_count = 1000;
     plan_step(&s, &out);
-    assert_true(out.count == 1 && out.actions[0].nodes[2] == 3);
+    assert_true(out.count == 1 && last_node(&s) == 3);
 }
 
 static uint32_t last_member(const struct plan_snapshot *s) {
     plan_step(s, &out);
     assert_true(out.count == 1 && out.actions[0].type == PLAN_PLACE);
-    return out.actions[0].nodes[2];
+    return last_node(s);
 }
 
 static void full_and_draining_nodes_are_the_last_resort(void **state) {

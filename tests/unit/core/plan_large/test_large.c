@@ -70,11 +70,12 @@ static void add_group(const uint32_t *at) {
 
 static void place_batch(void) {
     static struct plan_placer placer;
-    plan_placer_init(&placer, &s, TABLE_ID);
+    plan_placer_init(&placer, &s);
+    plan_placer_select(&placer, TABLE_ID);
     for (uint32_t i = 0, at[PLAN_REPLICAS_PER_GROUP]; i < PLAN_PLACE_BATCH; i++) {
         assert_true(plan_placer_pick(&placer, at));
         assert_int_equal(1 << at[0] % ZONES | 1 << at[1] % ZONES | 1 << at[2] % ZONES, 7);
-        plan_placer_add(&placer, at);
+        plan_placer_add(&placer, at, /* provisioned= */ 0);
         add_group(at);
     }
 }
@@ -113,8 +114,9 @@ static void older_format_levels_keep_the_old_limits(void **state) {
         nodes[i].replica_count = 1;
     const struct plan_action *a = only(PLAN_PLACE);
     assert_int_equal(a->partition_count, CLUSTER_SMALL_TABLE_PARTITIONS_MAX);
-    for (uint32_t m = 0; m < PLAN_REPLICAS_PER_GROUP; m++)
-        assert_true(a->nodes[m] < CLUSTER_SMALL_STORES_MAX);
+    place_batch();
+    for (uint32_t i = 0; i < s.replica_count; i++)
+        assert_true(replicas[i].node_index < CLUSTER_SMALL_STORES_MAX);
     assert_non_null(strstr(out.blocked, "tercet upgrade finalize"));
 }
 

@@ -202,7 +202,7 @@ static void a_deleted_replica_counts_until_its_space_is_freed(void **state) {
 static uint32_t placed_in_zone_b(void) {
     struct plan_placer placer;
     uint32_t at[PLAN_REPLICAS_PER_GROUP];
-    plan_placer_init(&placer, &s, 0);
+    plan_placer_init(&placer, &s);
     assert_true(plan_placer_pick(&placer, at));
     return at[0] == B1 || at[1] == B1 || at[2] == B1 ? B1 : B2;
 }
@@ -222,20 +222,32 @@ static void new_groups_go_where_there_is_room(void **state) {
     assert_int_equal(placed_in_zone_b(), B1);
 }
 
+/* Place a table, and return how many of its groups are on B1. */
+static unsigned place_table(struct plan_placer *placer, unsigned group_count,
+                            uint32_t provisioned) {
+    unsigned count = 0;
+    plan_placer_select(placer, s.next_id++);
+    for (uint32_t i = 0, at[PLAN_REPLICAS_PER_GROUP]; i < group_count; i++) {
+        assert_true(plan_placer_pick(placer, at));
+        plan_placer_add(placer, at, provisioned);
+        count += at[0] == B1 || at[1] == B1 || at[2] == B1;
+    }
+    return count;
+}
+
 static void tables_of_one_round_go_to_different_nodes(void **state) {
     (void)state;
-    const struct plan_table new = {.status = PLAN_CREATING, .rcu = 1, .wcu = 1};
-    const struct plan_table burst[] = {new, new, new, new, new, new};
-    unsigned counts[PLAN_NODES_MAX] = {0};
-    s.tables = burst;
-    s.table_count = 6;
+    static struct plan_placer placer;
+    unsigned count = 0;
     nodes[B1].replica_count = nodes[B2].replica_count = 0;
-    plan_step(&s, &out);
-    for (const struct plan_action *a = out.actions; a < out.actions + out.count; a++)
-        for (size_t i = 0; a->type == PLAN_PLACE && i < PLAN_REPLICAS_PER_GROUP; i++)
-            counts[a->nodes[i]]++;
-    assert_int_equal(counts[B1], 3);
-    assert_int_equal(counts[B2], 3);
+    plan_placer_init(&placer, &s);
+    for (int i = 0; i < 6; i++)
+        count += place_table(&placer, 1, 0);
+    assert_int_equal(count, 3);
+    plan_placer_expect(&placer, B2, 500);
+    assert_int_equal(place_table(&placer, 3, 1000), 2);
+    for (int i = 0; i < 6; i++)
+        assert_int_equal(place_table(&placer, 1, 0), 0);
 }
 
 int main(void) {
