@@ -311,8 +311,9 @@ static int plan_and_apply(struct recover_job *j) {
     if (!recover_plan_make(j->recovery.cluster, &j->recovery.groups, &j->recovery.options,
                            &j->recovery.plan))
         return 2;
-    if (options.apply && options.without_archive)
-        recover_refill_remind(&j->recovery.plan, &reporter);
+    j->may_need_refill =
+        options.without_archive &&
+        (j->recovery.plan.count == 0 || j->recovery.plan.at[0].group->group_id != SYSTEM_GID);
     if (j->recovery.plan.count == 0) {
         const bool ids_are_safe = finish_earlier_apply(&j->recovery);
         const bool is_known = is_listed || wait_for_catalog(j);
@@ -336,6 +337,10 @@ static int recover_quorums(const struct command_call *call) {
                                          .on_children = print_children},
                             .json = call->json};
     int code = plan_and_apply(&j);
+    if (j.may_need_refill) {
+        fflush(stdout); /* the warning must come last, because a plan can be long */
+        recover_refill_remind(&reporter);
+    }
     free(j.gone);
     recover_plan_free(&j.recovery.plan);
     groups_free(&j.recovery.groups);

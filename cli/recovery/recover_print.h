@@ -13,6 +13,7 @@ struct recover_job {
     uint64_t *gone; /* groups that no node has */
     size_t gone_count;
     bool json;
+    bool may_need_refill; /* an interrupted run may have recovered the system group */
 };
 
 const char *recover_plan_id_text(const struct recover_plan *p, char text[RECOVER_PLAN_ID_BYTES]);

@@ -136,6 +136,11 @@ bool recover_apply(struct recovery *r, bool *ret_complete) {
     size_t possible = sort_possible(&r->plan);
     /* The system group comes first, because no other group can heal without it. */
     size_t first = possible > 0 && r->plan.at[0].group->group_id == SYSTEM_GID;
+    const bool marks_all = first && r->options.without_archive;
+    if (marks_all)
+        recovery_note(r->options.reporter,
+                      "WARNING: if this command ends before it prints \"" RECOVER_REFILL_DONE
+                      "\", run `tercet recover --refill` once the system group has a leader");
     size_t done = recover_range(r, 0, first);
     /* An interrupted run may have recovered the system group, and not yet skipped its ids. */
     bool ids_are_safe = possible == 0 || done < first ||
@@ -148,6 +153,8 @@ bool recover_apply(struct recovery *r, bool *ret_complete) {
         report_failures(r);
         return false;
     }
+    if (marks_all)
+        recovery_note(r->options.reporter, RECOVER_REFILL_DONE);
     bool is_recorded = true;
     if (done == first) {
         if (possible > first && recover_has_archive(&r->plan))

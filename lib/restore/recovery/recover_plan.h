@@ -92,11 +92,11 @@ uint64_t recover_skip_ids(struct cluster *c, const struct groups *g,
  * after reporting an error. ret_count, which may be NULL, receives the number of tables. */
 bool recover_refill(struct cluster *c, const struct groups *g, const struct recover_plan *plan,
                     const struct recovery_reporter *reporter, size_t *ret_count);
-/* Unless the plan includes the system group, tell the operator how to finish an earlier run that
- * recovered it. Nothing records whether that run marked the tables, and a needless fill would make
- * them unavailable and replace their streams. */
-void recover_refill_remind(const struct recover_plan *plan,
-                           const struct recovery_reporter *reporter);
+/* Tell the operator how to finish an earlier run that recovered the system group. Only its output
+ * shows whether that run marked the tables, and a needless fill would make them unavailable and
+ * replace their streams. */
+void recover_refill_remind(const struct recovery_reporter *reporter);
+#define RECOVER_REFILL_DONE "Global tables were checked"
 
 /* Report the backups, exports and restores that have yet to read their tables. */
 void recover_report_jobs(struct cluster *c, const struct groups *g,

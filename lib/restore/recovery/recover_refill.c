@@ -87,11 +87,10 @@ bool recover_refill(struct cluster *c, const struct groups *g, const struct reco
     return err == TC_OK && (plan != NULL || !m.has_damaged); /* a plan must still be applied */
 }
 
-void recover_refill_remind(const struct recover_plan *plan,
-                           const struct recovery_reporter *reporter) {
-    if (plan->count > 0 && plan->at[0].group->group_id == SYSTEM_GID)
-        return;
-    recovery_note(reporter, "If an earlier --without-archive --apply included the system group and "
-                            "did not finish, run `tercet recover --refill`. This run covers only "
-                            "the global tables that are in its own plan");
+void recover_refill_remind(const struct recovery_reporter *reporter) {
+    recovery_note(reporter,
+                  "WARNING: if an earlier --without-archive --apply included the system group and "
+                  "did not print \"" RECOVER_REFILL_DONE
+                  "\", run `tercet recover --refill` now. Otherwise the regions of a global table "
+                  "may keep different items. Repeating the recovery does not do this");
 }

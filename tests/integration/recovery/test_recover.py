@@ -1,15 +1,17 @@
 """After a quorum of disks is permanently lost under load, `tercet recover` reports exactly the data loss that clients observe."""
 import functools
+import itertools
 import json
 import os
 import shutil
 import signal
+import subprocess
 import time
 
 import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
-from conftest import make_table, start, unarchived, wait_for
+from conftest import BIN, make_table, start, unarchived, wait_for
 from waiting import let_time_pass
 from workload import Crew
 
@@ -158,6 +160,24 @@ def test_all_disks_lost(archiving):
     wait_for("a clean scrub", 60, lambda: archiving.scrub()[0] == 0)
 
 
+def test_an_interrupted_recovery_without_the_archive_asks_for_a_refill(archiving):
+    make_table(archiving.client(), TABLE)
+    archiving.settle()
+    lose_two_disks(archiving, archiver=False)
+    options = (*LOST, "--without-archive")
+    wait_for_stable_plan(archiving, *options)
+    plan = [BIN / "tercet", "recover", "--data", archiving.data, *options]
+    apply = [*plan, "--apply", recover(archiving, *options)[1]["plan"]]
+    with subprocess.Popen(apply, stderr=subprocess.PIPE, text=True) as run:
+        before = "".join(itertools.takewhile(lambda line: "groups recovered" not in line, run.stderr))
+        run.kill()
+    assert "tercet recover --refill" in before
+    for command in (apply, plan):
+        output = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+        assert "tercet recover --refill" in output.splitlines()[-1], output
+    assert recover(archiving, "--refill")[0] == 0
+
+
 def test_archiving_resumes_after_a_recovery_without_the_archive(archiving):
     make_table(archiving.client(), TABLE)
     archiving.settle()
@@ -169,6 +189,8 @@ def test_archiving_resumes_after_a_recovery_without_the_archive(archiving):
     plan = recover(archiving, *options)[1]
     code, _, said = recover(archiving, *options, "--apply", plan["plan"])
     assert code == 0, said + archiving.logs()
+    assert said.index("recover --refill") < said.index("groups recovered") < said.index("\nGlobal tables were checked\n")
+    assert "if an earlier" not in said
     assert check_loss(archiving, plan, written)[1]
 
     archiving.client().put_item(TableName=TABLE, Item={"pk": {"S": "after"}})

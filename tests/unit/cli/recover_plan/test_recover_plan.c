@@ -194,32 +194,20 @@ static void an_unreadable_catalog_does_not_show_that_no_group_is_missing(void **
     only_table = NULL;
 }
 
-static void count_reminder(void *user, bool is_error, const char *text) {
-    *(size_t *)user += !is_error && strstr(text, "tercet recover --refill") != NULL;
-}
-
-static void a_plan_without_the_system_group_mentions_the_refill(void **state) {
-    (void)state;
-    size_t count = 0;
-    const struct recovery_reporter reporter = {.message = count_reminder, .user = &count};
-    struct group group = {.group_id = SYSTEM_GID};
-    const struct recover_plan plan = {.at = &(struct recover_group){.group = &group}, .count = 1};
-    recover_refill_remind(&plan, &reporter);
-    assert_int_equal(count, 0);
-    group.group_id = GID;
-    recover_refill_remind(&plan, &reporter);
-    recover_refill_remind(&(struct recover_plan){0}, &reporter);
-    assert_int_equal(count, 2);
+static void count_error(void *user, bool is_error, const char *text) {
+    (void)text;
+    *(size_t *)user += is_error;
 }
 
 static void a_damaged_table_record_fails_a_refill_but_not_a_plan(void **state) {
     (void)state;
     size_t count = 0;
-    const struct recovery_reporter reporter = {.message = count_reminder, .user = &count};
+    const struct recovery_reporter reporter = {.message = count_error, .user = &count};
     only_table = &(struct system_record){
         .name = TC_SLICE_LIT("orders"), .version = 1, .data = TC_SLICE_LIT("\xff")};
     assert_false(recover_refill(NULL, NULL, /* plan= */ NULL, &reporter, NULL));
     assert_true(recover_refill(NULL, NULL, &(struct recover_plan){0}, &reporter, NULL));
+    assert_int_equal(count, 2);
     only_table = NULL;
 }
 
@@ -235,7 +223,6 @@ int main(void) {
         cmocka_unit_test_setup(a_replica_that_has_lost_its_promises_is_no_voter, reset),
         cmocka_unit_test_setup(a_quorum_of_log_replicas_must_be_restored, reset),
         cmocka_unit_test(an_unreadable_catalog_does_not_show_that_no_group_is_missing),
-        cmocka_unit_test(a_plan_without_the_system_group_mentions_the_refill),
         cmocka_unit_test(a_damaged_table_record_fails_a_refill_but_not_a_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
