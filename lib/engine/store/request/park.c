@@ -32,6 +32,7 @@ struct store_parked {
     enum parked_phase phase;
     uint64_t token;
     uint64_t deadline_ns;
+    uint64_t proposed_index; /* 0: none */
     size_t bytes;
     struct store_continuation now; /* without `drop`, the state is a borrowed message */
     struct store_continuation next;
@@ -81,6 +82,7 @@ static void end_request(struct store *s, struct store_parked *p) {
         s->request.parked_bytes -= p->bytes;
     }
     tc_list_remove(&p->link);
+    store__window_leave(&p->turn, p->proposed_index);
     turns_cancel(&p->turn.entry);
     free_memos(&p->memos);
     btree_waiter_reset(&p->waiter.base);
@@ -176,7 +178,7 @@ static void run_request(struct store *s, struct store_parked *p) {
         p->now.drop(p->now.state);
     p->now = p->next;
     if (!p->parks) {
-        store__window_leave(&p->turn, next_index(p) > index ? index : 0);
+        p->proposed_index = next_index(p) > index ? index : 0;
         end_request(s, p);
     } else if (p->waiter.base.prefetch) {
         reject(s, p);
@@ -243,6 +245,10 @@ static void expire_request(struct store *s, struct store_parked *p) {
 
 static void queue_request(struct store *s, struct store_parked *p, bool is_in_window) {
     struct store_tenant *t = store__tenant(p->turn.r);
+    if (is_in_window)
+        store__turn_queue(&p->turn, TURNS_NEW);
+    else /* even if it is rejected below, because it must not free room in the window */
+        store__window_wait(&p->turn);
     if (s->request.queued_bytes + t->queued_bytes >= STORE_QUEUED_BYTES_MAX) {
         expire_request(s, p);
         return;
@@ -253,10 +259,6 @@ static void queue_request(struct store *s, struct store_parked *p, bool is_in_wi
     p->turn.r->request.queued_count++;
     t->queued_bytes += p->bytes + QUEUED_OVERHEAD_BYTES;
     s->request.queued_bytes += p->bytes + QUEUED_OVERHEAD_BYTES;
-    if (is_in_window)
-        store__turn_queue(&p->turn, TURNS_NEW);
-    else
-        store__window_wait(&p->turn);
 }
 
 void store__request_run_take(struct store *s, uint64_t group_id, uint64_t token,

@@ -52,6 +52,8 @@ void store__window_leave(const struct store_turn *turn, uint64_t index) {
     if (!is_paced(turn))
         return;
     struct store_window *w = &store__tenant(turn->r)->window;
+    if (turn->entry.account == &w->waiting)
+        return;
     /* The window may have reopened since the request entered it. */
     w->starting_bytes -=
         w->starting_bytes < turn->write_bytes ? w->starting_bytes : turn->write_bytes;

@@ -24,7 +24,8 @@ enum {
 bool store__window_enter(struct store_turn *turn);
 /* Queue the turn of such a request when the window has room. turns_cancel removes it. */
 void store__window_wait(struct store_turn *turn);
-/* Record that a request has ended. It proposed the entry at `index`, or nothing if that is 0. */
+/* Record that a request has ended. It proposed the entry at `index`, or nothing if that is 0.
+ * Call it before turns_cancel, because a request that still waits has no room to give back. */
 void store__window_leave(const struct store_turn *turn, uint64_t index);
 
 /* Queue the turns of the writes that may start. */

@@ -194,6 +194,32 @@ static void rejected_writes_leave_the_window_open(void **state) {
     assert_flood_ends(*state, first, TC_ECONDITION);
 }
 
+static void reject_large_writes_for_a_full_queue(struct cluster *c) {
+    (void)read_group(c, GID); /* uses up the round */
+    store->request.queued_bytes += STORE_QUEUED_BYTES_MAX;
+    const uint64_t first = send_large_writes(c, /* if_absent= */ false);
+    store->request.queued_bytes -= STORE_QUEUED_BYTES_MAX;
+    cluster_drain(c, &c->nodes[leader]);
+    assert_int_equal(cluster_wait(c, first)->err, TC_EBUSY);
+}
+
+static void writes_that_never_run_free_exactly_their_room(void **state) {
+    reject_large_writes_for_a_full_queue(*state);
+    const uint64_t first = send_large_writes(*state, /* if_absent= */ false);
+    reject_large_writes_for_a_full_queue(*state); /* these never enter the window */
+    assert_int_equal(queued_after_rounds(*state), FLOOD - PER_WINDOW);
+    assert_flood_ends(*state, first, TC_OK);
+}
+
+static void expired_writes_leave_the_window(void **state) {
+    struct cluster *c = *state;
+    (void)read_group(c, GID); /* uses up the round */
+    const uint64_t first = send_large_writes(c, /* if_absent= */ false);
+    c->clock.now_ns += (uint64_t)STORE_PARKED_MS_MAX * STORE_MS_NS;
+    assert_flood_ends(c, first, TC_EBUSY);
+    assert_int_equal(store__tenant(store__find(store, GID))->window.starting_bytes, 0);
+}
+
 static void deleting_a_replica_answers_the_writes_outside_its_window(void **state) {
     (void)read_group(*state, GID); /* uses up the round */
     const uint64_t first = send_large_writes(*state, /* if_absent= */ false);
@@ -411,6 +437,8 @@ int turn_tests(void) {
         TEST(steady_writes_do_not_wait_for_slow_commits),
         TEST(steady_writes_stop_waiting_after_a_burst),
         TEST(rejected_writes_leave_the_window_open),
+        TEST(writes_that_never_run_free_exactly_their_room),
+        TEST(expired_writes_leave_the_window),
         TEST(deleting_a_replica_answers_the_writes_outside_its_window),
         TEST(a_filter_pauses_within_an_item_and_keeps_its_version),
         TEST(a_paused_condition_sees_a_change_of_the_item),
