@@ -135,6 +135,8 @@ static tc_err decide_row(struct batch *b, const Tercet__Pb__GlobalRow *sent) {
     const tc_err locked = store__txn_find(r, key, &lock, &b->op->wait_index);
     if (locked != TC_ENOTFOUND)
         return locked == TC_OK ? TC_ECONFLICT : locked;
+    if (store__request_item_is_held(r->store, key))
+        return TC_ECONFLICT;
     TC_TRY(add_row(b, key, row));
     note_accepted(b, key, item_bytes);
     return TC_OK;

@@ -9,7 +9,7 @@
 enum {
     PROGRAM_BYTES_PER_PASS = 16, /* this much of a program may need a pass over the item */
     RESTART_SLICES = 16,         /* for less work than this, a handler does not start again */
-    STARTS_MAX = 3, /* if the item keeps changing, the next evaluation does not pause */
+    STARTS_MAX = 3, /* if the item keeps changing, other writes wait for the next evaluation */
 };
 
 static uint64_t work_bytes(struct tc_slice program, struct tc_slice item) {
@@ -19,11 +19,6 @@ static uint64_t work_bytes(struct tc_slice program, struct tc_slice item) {
 /* A call first replays the comparisons so far, which for a legacy filter can take many slices. */
 static bool must_yield(void *store) {
     return store__request_should_yield(store);
-}
-
-static bool never(void *store) {
-    (void)store;
-    return false;
 }
 
 tc_err store__condition_continue(struct store *s, struct tc_slice program, struct tc_slice item,
@@ -36,15 +31,19 @@ tc_err store__condition_continue(struct store *s, struct tc_slice program, struc
 tc_err store__condition_check(struct store *s, const Tercet__Pb__ItemRequest *req,
                               struct tc_slice item) {
     const struct tc_slice program = proto_slice(req->condition);
+    if (store__request_item_is_held(s, proto_slice(req->key)))
+        return store__request_await_holder(s);
     if (work_bytes(program, item) <= RESTART_SLICES * s->options.slice_bytes ||
-        !store__request_may_park(s))
+        s->options.readers == 0)
         return expr_match_slice(program, item, NULL);
     const struct tc_hash128 both[] = {tc_hash128(program, 0), tc_hash128(item, 0)};
     struct tc_buf *progress = store__request_memo(s, tc_slice(both, sizeof both));
     struct tc_buf *starts = store__request_memo(s, proto_slice(req->key));
     if (progress->len == 0)
         tc_buf_append_u8(starts, 0);
-    const struct expr_slices slices = {progress, starts->len > STARTS_MAX ? never : must_yield, s};
+    if (starts->len > STARTS_MAX && !store__request_hold_items(s))
+        return store__request_await_holder(s);
+    const struct expr_slices slices = {progress, must_yield, s};
     const tc_err err = expr_match_slice(program, item, &slices);
     if (err == TC_EPENDING) {
         TC_PROBE("store: a condition pauses");

@@ -12,7 +12,9 @@
 TC_MUST_USE tc_err store__condition_continue(struct store *s, struct tc_slice program,
                                              struct tc_slice item, struct tc_buf *progress);
 /* The same for a handler that starts again from the top. The request keeps the progress for as long
- * as it finds the same item. After TC_EPENDING, store__request_parks returns true. */
+ * as it finds the same item, and holds an item that keeps changing. A write without a condition
+ * must call this too, to wait for a held item. After TC_EPENDING, store__request_parks returns
+ * true. */
 TC_MUST_USE tc_err store__condition_check(struct store *s, const Tercet__Pb__ItemRequest *req,
                                           struct tc_slice item);
 

@@ -39,6 +39,7 @@ struct store_parked {
     struct tc_map memos; /* of struct tc_buf */
     bool parks;
     bool yields;
+    bool awaits_holder;
     bool is_extended;
     bool has_partial_result;
     uint64_t used_ns;     /* by its earlier runs */
@@ -73,7 +74,20 @@ static void free_memos(struct tc_map *memos) {
     tc_map_deinit(memos);
 }
 
+/* The waiting requests run in their order of arrival. */
+static void release_items(struct store *s, struct store_tenant *t) {
+    t->holder = NULL;
+    for (struct tc_list *at = s->request.parked.next; at != &s->request.parked; at = at->next) {
+        struct store_parked *p = TC_CONTAINER(at, struct store_parked, link);
+        const bool is_idle = p->turn.entry.account == NULL && !p->waiter.base.missed;
+        if (p->awaits_holder && is_idle && store__tenant(p->turn.r) == t)
+            store__turn_queue(&p->turn, TURNS_NEW);
+    }
+}
+
 static void end_request(struct store *s, struct store_parked *p) {
+    if (p->turn.r && store__tenant(p->turn.r)->holder == p)
+        release_items(s, store__tenant(p->turn.r));
     if (p->phase == PHASE_QUEUED)
         leave_queue(s, p);
     if (is_parked(p)) {
@@ -126,7 +140,7 @@ static void queue_next_turn(struct store *s, struct store_parked *p) {
 
 static void park(struct store *s, struct store_parked *p) {
     p->used_ns += store__work_ns(s);
-    if (p->waiter.base.missed)
+    if (p->waiter.base.missed || p->awaits_holder)
         p->turn.entry.queued_ns = 0;
     else
         queue_next_turn(s, p);
@@ -164,7 +178,7 @@ static void run_request(struct store *s, struct store_parked *p) {
     const uint64_t index = next_index(p);
     s->request.running = p;
     s->request.resumed = is_parked(p);
-    p->parks = p->yields = p->waiter.base.missed = false;
+    p->parks = p->yields = p->awaits_holder = p->waiter.base.missed = false;
     p->repeated_ns = 0;
     p->next = p->now;
     if (store__request_is_intact(s))
@@ -327,7 +341,7 @@ bool store__request_should_yield(struct store *s) {
 }
 
 void store__request_yield(struct store *s) {
-    TC_ASSERT(store__request_may_park(s));
+    TC_ASSERT(s->options.readers > 0);
     s->request.running->yields = s->request.running->parks = true;
 }
 
@@ -336,6 +350,25 @@ struct tc_buf *store__request_memo(struct store *s, struct tc_slice key) {
     if (tc_map_get(memos, key) == NULL)
         (void)tc_map_put(memos, key, tc_calloc(1, sizeof(struct tc_buf)));
     return tc_map_get(memos, key);
+}
+
+bool store__request_hold_items(struct store *s) {
+    struct store_tenant *t = store__tenant(s->request.running->turn.r);
+    if (t->holder == NULL)
+        t->holder = s->request.running;
+    return t->holder == s->request.running;
+}
+
+bool store__request_item_is_held(struct store *s, struct tc_slice key) {
+    const struct store_parked *holder = store__tenant(s->request.running->turn.r)->holder;
+    return holder && holder != s->request.running && tc_map_get(&holder->memos, key) != NULL;
+}
+
+tc_err store__request_await_holder(struct store *s) {
+    TC_ASSERT(store__tenant(s->request.running->turn.r)->holder != NULL);
+    s->request.running->awaits_holder = true;
+    store__request_yield(s);
+    return TC_EPENDING;
 }
 
 void store__request_continue_take(struct store *s, struct store_continuation next) {

@@ -74,10 +74,18 @@ bool store__request_is_overdue(const struct store *s);
 /* Return true if a handler whose next run repeats some work has used its slice. The slice grows
  * with the work before the first call, so that repeating that work at most doubles the cost. */
 bool store__request_should_yield(struct store *s);
-/* Run the handler again in a later turn. Requires store__request_may_park. */
+/* Run the handler again in a later turn, or reject a request that cannot be parked. The store must
+ * have readers. */
 void store__request_yield(struct store *s);
 /* Return a buffer, empty at first, that the request keeps under this key for all its runs. */
 struct tc_buf *store__request_memo(struct store *s, struct tc_slice key);
+/* Until the request ends, hold the items under whose keys it has a memo. Returns false if another
+ * request of the table holds items. With one holder at a time, there can be no deadlock. */
+bool store__request_hold_items(struct store *s);
+/* Return true if another request holds the item. A change would restart its condition. */
+bool store__request_item_is_held(struct store *s, struct tc_slice key);
+/* Yield until that request has ended. Returns TC_EPENDING. */
+TC_MUST_USE tc_err store__request_await_holder(struct store *s);
 /* Park the request. `next` runs when its reads have ended, or in a later round if it has none. The
  * previous state is dropped unless `next` has the same. Requires store__request_may_park. */
 void store__request_continue_take(struct store *s, struct store_continuation next);

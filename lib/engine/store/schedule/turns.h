@@ -15,6 +15,7 @@ struct store_tenant {
     struct turns_account account;
     struct turns_use use; /* over seconds, for request/overload.h */
     struct store_window window;
+    struct store_parked *holder; /* the request that holds items (request/park.h), or NULL */
     uint64_t table_id;
     size_t replica_count;
     size_t queued_bytes; /* of its requests that have not started */

@@ -2,6 +2,9 @@
 #include "fixture.h"
 
 #include "core/entry/change.h"
+#include "engine/store/request/park.h"
+
+#include <stdlib.h>
 
 static uint64_t item_count(void) {
     const struct replica *r = leading_replica();
@@ -105,6 +108,28 @@ static void a_locked_row_is_deferred(void **state) {
     assert_true(decide_attempt(&a));
     finish_attempt(&a);
     apply_fully(apply_of(&locked, 1));
+    assert_true(item_has_value(X, "peer") && item_has_value(Y, "peer"));
+}
+
+/* Holds item X until it expires, as a write with an expensive condition does. */
+static void hold_item(struct store *s, uint64_t token, void *state) {
+    (void)token, (void)state;
+    (void)store__request_memo(s, proto_slice(key_of(X)));
+    assert_true(store__request_hold_items(s));
+    store__request_yield(s);
+}
+
+static void a_held_row_is_deferred(void **state) {
+    (void)state;
+    struct store *s = leading_node()->store;
+    Tercet__Pb__GlobalRow *held = row_of(X, "peer", GLOBAL_TIME_NS_MAX - 1);
+    Tercet__Pb__GlobalRow *rows[] = {held, row_of(Y, "peer", 10)};
+    const struct store_continuation holder = {.run = hold_item, .drop = free};
+    store__request_run_take(s, GID, ++cluster.next_token, holder);
+    assert_int_equal(call_group(apply_of(rows, 2)), TC_OK);
+    assert_true(reply->n_deferred == 1 && rows[reply->deferred[0]] == held);
+    store__parked_expire(s, UINT64_MAX);
+    apply_fully(apply_of(&held, 1));
     assert_true(item_has_value(X, "peer") && item_has_value(Y, "peer"));
 }
 
@@ -229,6 +254,7 @@ int apply_tests(void) {
         WARM_TEST(rows_beyond_one_entry_are_deferred),
         WARM_TEST(rows_of_another_group_are_deferred),
         COLD_TEST(a_locked_row_is_deferred),
+        WARM_TEST(a_held_row_is_deferred),
         WARM_TEST(a_transactional_read_notices_only_its_own_items),
         WARM_TEST(rows_derive_index_rows_without_limits),
         COLD_TEST(rows_derive_index_rows_without_limits),

@@ -302,6 +302,7 @@ int link_tests(void);
 int dedup_tests(void);
 int read_tests(void);
 int turn_tests(void);
+int hold_tests(void);
 int save_tests(void);
 
 int main(void) {
@@ -345,6 +346,7 @@ int main(void) {
     failed += dedup_tests();
     failed += read_tests();
     failed += turn_tests();
+    failed += hold_tests();
     failed += save_tests();
     return failed + chaos_tests();
 }
