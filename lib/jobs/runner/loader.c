@@ -24,9 +24,9 @@ enum {
     WINDOW = 4,
     WIDE_WINDOW = 24,
     BATCHES = WIDE_WINDOW + 1, /* one is filled while the others are written */
-    /* After a rejection by a busy node, this many small requests follow, one at a time. Older
-     * releases accept no larger ones while they serve clients. */
-    SMALL_REQUESTS = 100,
+    /* Older releases accept only small requests while they serve clients. A run of those follows
+     * the rejection of a larger one, and doubles with each further rejection. */
+    SMALL_RUN_MAX = 100,
     SMALL_ITEMS = 10,
     ALL_BYTES = 64 << 20, /* limit for all batches together, however many partitions there are */
     PARALLEL_CHECKSUMS = 4,
@@ -65,6 +65,7 @@ struct part {
     uint64_t ticket;               /* the Fill ticket from its leader */
     bool has_ticket;
     size_t small_requests; /* upcoming requests to keep small, because the node is busy */
+    size_t small_run;      /* length of their last run; 0 after a larger request has succeeded */
 };
 
 struct loader {
@@ -310,11 +311,14 @@ static tc_err write_batch(struct loader *l, struct part *p, struct batch *b, siz
 static tc_err write_items(struct loader *l, struct part *p, struct batch *b, size_t first,
                           size_t count) {
     for (int lost = 0;;) {
-        tc_err err = b->call ? TC_OK : send_request(l, p, b, first, count);
+        const bool was_sent_ahead = b->call != NULL; /* the node may have recovered since */
+        tc_err err = was_sent_ahead ? TC_OK : send_request(l, p, b, first, count);
         if (err == TC_OK)
             err = await_response(l, p, b);
         if (!jobs__may_continue(l->jobs))
             return TC_ECLOSED;
+        if (err == TC_OK && count > SMALL_ITEMS)
+            p->small_run = 0;
         if (err == TC_OK)
             return TC_OK;
         if (l->is_damaged) {
@@ -328,7 +332,8 @@ static tc_err write_items(struct loader *l, struct part *p, struct batch *b, siz
         if (err == TC_EINVAL || err == TC_ELIMIT || err == TC_EUNSUPPORTED)
             return report_rejection(l, p, err);
         if (err == TC_EBUSY && count > SMALL_ITEMS) {
-            p->small_requests = SMALL_REQUESTS;
+            if (!was_sent_ahead)
+                p->small_requests = p->small_run = min_u64(2 * p->small_run + 1, SMALL_RUN_MAX);
             return write_batch(l, p, b, first, count);
         }
         if (b->call_searches == l->searches) /* one wait serves all batches that were in flight */
@@ -403,10 +408,6 @@ static bool has_room(const struct batch *b, size_t bytes) {
            b->bytes.len + bytes <= BATCH_BYTES_MAX;
 }
 
-static bool covers_key(const struct part *p, struct tc_slice key) {
-    return key_in_range(key, tc_buf_slice(&p->start), tc_buf_slice(&p->end));
-}
-
 /* Return the last partition that starts at or before the key, or else the first. */
 static struct part *part_for_key(const struct loader *l, struct tc_slice key) {
     size_t low = 0, high = l->part_count;
@@ -423,7 +424,7 @@ static struct part *part_for_key(const struct loader *l, struct tc_slice key) {
 tc_err loader_add(struct loader *l, struct tc_slice key, struct tc_slice item) {
     const uint64_t checksums[2] = {tc_checksum(key), tc_checksum(item)};
     struct part *p = part_for_key(l, key);
-    if (!covers_key(p, key)) {
+    if (!key_in_range(key, tc_buf_slice(&p->start), tc_buf_slice(&p->end))) {
         tc_buf_append_str(&l->why, "no partition of the new table covers the key of an item");
         return TC_EINVAL;
     }
