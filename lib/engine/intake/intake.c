@@ -341,6 +341,8 @@ tc_err intake_finish_reply(struct intake *in, uint64_t group_id, uint32_t replic
                            struct intake_reply *ret_reply) {
     struct intake_group *g = NULL;
     struct intake_reply reply = {0};
+    if (!in->tails_known) /* a failed read may have applied an obsolete or unsynced bundle */
+        return TC_ESTALE;
     TC_TRY(intake__load_group(in, group_id, &g));
     TC_TRY(intake__describe_gaps(in, g, &reply));
     if (g->manifest.version == 0 || intake__archived_end(in, g, &reply.archived_chain) < last)

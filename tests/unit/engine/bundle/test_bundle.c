@@ -312,6 +312,7 @@ int main(void) {
         cmocka_unit_test(test_trim_backlog_does_not_delay_compaction),
         cmocka_unit_test(test_reused_number_with_a_stale_listing),
         cmocka_unit_test(test_leftover_bundle_is_not_acknowledged),
+        cmocka_unit_test(test_interrupted_read_acknowledges_nothing),
         cmocka_unit_test(test_floor_never_falls),
         cmocka_unit_test(test_damaged_bundle),
         cmocka_unit_test(test_random),

@@ -134,3 +134,25 @@ void test_leftover_bundle_is_not_acknowledged(void **state) {
     world_check(w, 2);
     world_free(w);
 }
+
+/* The leftover bundle displaces an equal upload that is waiting at archiver 2, whose object store
+ * then fails before it has found the floor. */
+void test_interrupted_read_acknowledges_nothing(void **state) {
+    (void)state;
+    tc_err err = TC_EIO;
+    for (uint64_t calls = 0; err != TC_OK; calls++) {
+        struct world *w = begin_stall();
+        bool waits;
+        OK(world_offer(w, 2, 1, 0, &waits));
+        OK(world_offer(w, 2, 2, 2, &waits));
+        run_minutes(w, 40);
+        w->gates[1].denies_removal = true;
+        assert_int_equal(world_flush(w, 1), TC_EUNAVAILABLE);
+        w->gates[2].left = calls;
+        err = world_offer(w, 2, 1, 0, &waits);
+        w->gates[2].left = UINT64_MAX;
+        TC_IGNORE(world_flush(w, 2));
+        world_check(w, 2);
+        world_free(w);
+    }
+}

@@ -107,5 +107,6 @@ void test_failed_trim_is_reported_and_retried(void **state);
 void test_trim_backlog_does_not_delay_compaction(void **state);
 void test_reused_number_with_a_stale_listing(void **state);
 void test_leftover_bundle_is_not_acknowledged(void **state);
+void test_interrupted_read_acknowledges_nothing(void **state);
 
 #endif
