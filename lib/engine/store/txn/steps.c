@@ -140,6 +140,8 @@ static tc_err admit_keys(const struct replica *r, const Tercet__Pb__TxnRequest *
                    req->step != TERCET__PB__TXN_STEP__TXN_READ &&
                    req->step != TERCET__PB__TXN_STEP__TXN_SAME;
     *ret_key = proto_slice(req->home_key);
+    if (r == NULL) /* a step may have no keys */
+        return TC_EMOVED;
     if (at_home)
         TC_TRY(store__admit_route(r, req->epoch, *ret_key));
     for (size_t i = 0; i < req->n_actions; i++) {

@@ -3,6 +3,7 @@
 #include "cluster.h"
 
 #include "base/reader.h"
+#include "core/cluster/format_levels.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
 
@@ -215,6 +216,20 @@ static struct item_value attribute_a(ProtobufCBinaryData item) {
     return v;
 }
 
+static void a_step_without_keys_for_an_unknown_group_is_redirected(void **state) {
+    (void)state;
+    struct cluster c;
+    Tercet__Pb__TxnRequest req = TERCET__PB__TXN_REQUEST__INIT;
+    start_cluster(&c, 1, /* read_units= */ 0, /* write_units= */ 0);
+    c.format_level = FORMAT_LEVEL_TRANSACTIONS;
+    cluster_report_directory(&c, 100);
+    req.group_id = GID + 1;
+    req.step = TERCET__PB__TXN_STEP__TXN_READ;
+    store_txn_request(c.nodes[0].store, ++c.next_token, &req);
+    assert_int_equal(cluster_wait(&c, c.next_token)->err, TC_EMOVED);
+    cluster_deinit(&c);
+}
+
 static void a_retry_returns_the_same_images(void **state) {
     (void)state;
     static struct cluster c;
@@ -333,6 +348,7 @@ int request_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(range_responses_match_the_model),
         cmocka_unit_test(a_request_for_another_epoch_or_group_is_redirected),
+        cmocka_unit_test(a_step_without_keys_for_an_unknown_group_is_redirected),
         cmocka_unit_test(a_retry_returns_the_same_images),
         cmocka_unit_test(remove_on_a_missing_item_creates_nothing),
         cmocka_unit_test(eventual_reads_stop_when_the_replica_is_cut_off),
