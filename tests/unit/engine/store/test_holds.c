@@ -132,6 +132,14 @@ static void a_holder_that_expires_releases_its_items(void **state) {
     assert_int_equal(cluster_wait(c, write)->err, TC_OK);
 }
 
+static void deleting_the_replica_ends_the_holder_and_its_waiters(void **state) {
+    struct cluster *c = *state;
+    const uint64_t holder = prepare_checks(c, 0), write = change_until_held(c);
+    assert_int_equal(store_delete_replica(store, GID), TC_OK);
+    assert_int_equal(cluster_wait(c, holder)->err, TC_EMOVED);
+    assert_int_equal(cluster_wait(c, write)->err, TC_EMOVED);
+}
+
 static void a_condition_without_room_to_pause_is_rejected(void **state) {
     struct cluster *c = *state;
     const uint64_t paused = prepare_checks(c, 0);
@@ -150,6 +158,7 @@ int hold_tests(void) {
         TEST(transactions_hold_their_items_one_after_the_other),
         TEST(only_writes_of_a_held_item_wait),
         TEST(a_holder_that_expires_releases_its_items),
+        TEST(deleting_the_replica_ends_the_holder_and_its_waiters),
         TEST(a_condition_without_room_to_pause_is_rejected),
     };
     return cmocka_run_group_tests_name("holds", tests, NULL, NULL);
