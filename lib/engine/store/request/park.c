@@ -86,6 +86,7 @@ static void release_items(struct store *s, struct store_tenant *t) {
 }
 
 static void end_request(struct store *s, struct store_parked *p) {
+    TC_ASSERT(p->turn.r != NULL || (p->phase != PHASE_QUEUED && !is_parked(p)));
     if (p->turn.r && store__tenant(p->turn.r)->holder == p)
         release_items(s, store__tenant(p->turn.r));
     if (p->phase == PHASE_QUEUED)
