@@ -65,7 +65,7 @@ struct part {
     uint64_t ticket;               /* the Fill ticket from its leader */
     bool has_ticket;
     size_t small_requests; /* upcoming requests to keep small, because the node is busy */
-    size_t small_run;      /* length of their last run; 0 after a larger request has succeeded */
+    size_t small_run;      /* initial value of small_requests; 0 once a larger one succeeds */
 };
 
 struct loader {

@@ -133,7 +133,7 @@ static bool count_pause(void *user, uint32_t ms) {
     return true;
 }
 
-/* Add sorted items, and count anew what the loader does for them. */
+/* Reset the counters, and add sorted items. */
 static void add_items(void) {
     world.pauses = world.searches = world.rejected = world.small_accepted = 0;
     for (int i = 0; i < ITEMS; i++, world.added++) {
