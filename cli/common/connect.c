@@ -11,6 +11,8 @@
 #define SERVICE_DIRECTORY "/var/lib/tercet/local" /* used by tercet-local.service */
 
 struct cluster_options connect_options;
+static struct deployment deployment;
+static bool has_deployment;
 
 const struct command_option connect_option_table[] = {
     {"--data", .value = "DIR", .text = &connect_options.data, .form = COMMAND_BOTH_FORMS,
@@ -178,6 +180,23 @@ static bool find_nodes(struct cluster *c, struct cluster_options *o, bool *ret_m
     return o->config ? add_configured(c, o) : add_local(c, o->data, ret_more);
 }
 
+static void detect_deployment(const struct cluster *c) {
+    char usual[LAYOUT_PATH_BYTES_MAX];
+    layout_default_directory(usual);
+    deployment = deployment_detect(
+        (struct deployment_facts){.local_directory = c->local_directory,
+                                  .cluster = c->name,
+                                  .storage = c->storage_count ? c->storage[0] : NULL});
+    deployment.is_default = strcmp(usual, c->local_directory) == 0;
+    has_deployment = true;
+}
+
+const struct deployment *connect_deployment(void) {
+    if (!has_deployment)
+        detect_deployment(&(struct cluster){0});
+    return &deployment;
+}
+
 static void exit_as_rejected(struct cluster *c, const char *addr) {
     fprintf(stderr,
             "tercet: %s rejected the request, so nothing was done. Either that node does not "
@@ -198,6 +217,7 @@ bool connect_cluster(struct cluster *c, struct cluster_options options,
     if (!find_nodes(c, &options, &needs_discovery))
         return false;
     c->name = options.name ? options.name : "local";
+    detect_deployment(c);
     c->tls = options.tls.cert_path && options.tls.cert_path[0];
     struct rpc_config config = {.self = {c->name, "tercet", "tercet-tool", ""},
                                 .any_cluster =

@@ -6,6 +6,7 @@
 #include "cli/local/layout.h"
 #include "cli/options.h"
 #include "cluster/admin/cluster.h"
+#include "cluster/status/deployment.h"
 #include "command.h"
 
 #define CLUSTER_MACHINE_CONFIG "/etc/tercet/tercet.conf"
@@ -32,6 +33,8 @@ bool connect_cluster(struct cluster *c, struct cluster_options options, enum com
 /* Connect according to connect_options, call `run` and disconnect. Returns the exit status. */
 int connect_and_run(const struct command_call *call, enum command_access access,
                     int (*run)(const struct command_call *call));
+/* Return the deployment of the cluster that was connected last, or else that of this machine. */
+const struct deployment *connect_deployment(void);
 /* Read a machine's configuration file. The strings belong to `parser`, which must be zeroed. */
 bool connect_read_config(const char *config, struct daemon_options *parser,
                          struct ctl_options *ret_options);
