@@ -80,6 +80,13 @@ static tc_err delete_batch(struct intake *in, bool *progressed) {
 static tc_err trim_step(struct intake *in, uint64_t now_ms, bool *progressed) {
     uint64_t *lowest = &in->old.lowest;
     bool more = false;
+    /* Another archiver may have made the damaged bundle obsolete while this one had no offers. */
+    if (in->tails->damaged != 0 && in->old.failed_ms != 0) {
+        TC_TRY(intake__check_timeline(in));
+        if (!in->tails_known)
+            return TC_OK; /* the cluster was restored */
+        TC_TRY(intake__read_bundles(in));
+    }
     if (*lowest == 0)
         TC_TRY(objstore_list(in->store, ARCHIVE_BUNDLE_PREFIX, NULL, note_lowest, lowest, &more));
     if (*lowest == 0)
@@ -111,5 +118,5 @@ bool intake__trim_bundles(struct intake *in, uint64_t now_ms) {
 }
 
 bool intake_trim_is_failing(const struct intake *in) {
-    return in->old.failed_ms != 0;
+    return in->tails_known && in->old.failed_ms != 0;
 }

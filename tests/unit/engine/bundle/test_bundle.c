@@ -309,6 +309,7 @@ int main(void) {
         cmocka_unit_test(test_trim_delay_spans_restarts),
         cmocka_unit_test(test_trim_resumes_after_a_wrong_clock),
         cmocka_unit_test(test_failed_trim_is_reported_and_retried),
+        cmocka_unit_test(test_idle_archiver_notices_a_repair),
         cmocka_unit_test(test_trim_backlog_does_not_delay_compaction),
         cmocka_unit_test(test_reused_number_with_a_stale_listing),
         cmocka_unit_test(test_leftover_bundle_is_not_acknowledged),

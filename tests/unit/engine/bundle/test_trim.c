@@ -79,6 +79,26 @@ void test_failed_trim_is_reported_and_retried(void **state) {
     end_with_an_hour_of_bundles(w);
 }
 
+/* Archiver 1 finds a damaged bundle and then gets no more offers. Its writer makes it obsolete. */
+void test_idle_archiver_notices_a_repair(void **state) {
+    (void)state;
+    struct world *w = world_new(3);
+    char path[ARCHIVE_OBJECT_KEY_BYTES + 2] = "s/";
+    bool waits;
+    run_minutes(w, 40);
+    archive_bundle_key(bundle_count(w), path + 2);
+    OK(sim_fs_flip(w->disk, path, 100, 1));
+    OK(world_offer(w, 1, 2, 1, &waits));
+    while (world_maintain(w, 1)) {
+    }
+    assert_true(intake_trim_is_failing(w->in[1]));
+    run_minutes(w, 2);
+    while (world_maintain(w, 1)) {
+    }
+    assert_false(intake_trim_is_failing(w->in[1]));
+    world_free(w);
+}
+
 void test_trim_backlog_does_not_delay_compaction(void **state) {
     (void)state;
     struct world *w = world_new(3);

@@ -104,6 +104,7 @@ void test_reader_drops_obsolete_entries(void **state);
 void test_trim_delay_spans_restarts(void **state);
 void test_trim_resumes_after_a_wrong_clock(void **state);
 void test_failed_trim_is_reported_and_retried(void **state);
+void test_idle_archiver_notices_a_repair(void **state);
 void test_trim_backlog_does_not_delay_compaction(void **state);
 void test_reused_number_with_a_stale_listing(void **state);
 void test_leftover_bundle_is_not_acknowledged(void **state);
