@@ -16,8 +16,12 @@
 #include <string.h>
 #include <unistd.h>
 
+enum {
+    WATCH_S_DEFAULT = 5,
+};
+
 static struct {
-    const char *to, *back, *only;
+    const char *to, *back, *only, *baseline;
     uint64_t watch_s;
     struct upgrade_machines_options machines;
 } options;
@@ -57,7 +61,7 @@ static void print_node(const char *node, const char *addr, const Tercet__Pb__Nod
                        bool json) {
     const char *version = r && r->version[0] ? r->version : r ? "before 0.1.0" : "unreachable";
     if (!json) {
-        printf("%-14s %-22s %-20s %6u\n", node, addr, version, r ? level_of(r) : 0);
+        printf("%-14s %-22s %-34s %6u\n", node, addr, version, r ? level_of(r) : 0);
         return;
     }
     emit_object(NULL);
@@ -100,7 +104,7 @@ static int print_status(const struct view *v, bool json) {
         emit_uint("format_level", v->records.format_level);
         emit_array("nodes");
     } else {
-        printf("%-14s %-22s %-20s %6s\n", "NODE", "ADDRESS", "VERSION", "READS");
+        printf("%-14s %-22s %-34s %6s\n", "NODE", "ADDRESS", "VERSION", "READS");
     }
     print_nodes(v, json);
     if (json) {
@@ -197,15 +201,42 @@ static int run_rolling_upgrade(const struct command_call *call) {
                                      "NEW.deb and, for a rollback, --back OLD.deb");
 }
 
+/* ---- baseline and check */
+
+static int run_baseline(const struct command_call *call) {
+    return upgrade_print_baseline(call->cluster, options.watch_s);
+}
+
+static int run_check(const struct command_call *call) {
+    struct upgrade_baseline baseline;
+    if (options.baseline && !upgrade_baseline_parse(options.baseline, &baseline))
+        return command_usage_error(
+            call, "--baseline takes the output of `tercet upgrade baseline`, not '%s'",
+            options.baseline);
+    return upgrade_check(call->cluster, options.baseline ? &baseline : NULL);
+}
+
 static int run_upgrade(const struct command_call *call) {
     const char *verb = call->args[0];
     bool is_run = strcmp(verb, "run") == 0, is_finalize = strcmp(verb, "finalize") == 0;
-    if (!is_run && !is_finalize && strcmp(verb, "status") != 0)
+    bool is_baseline = strcmp(verb, "baseline") == 0, is_check = strcmp(verb, "check") == 0;
+    if (!is_run && !is_finalize && !is_baseline && !is_check && strcmp(verb, "status") != 0)
         return command_usage_error(call, "unknown subcommand '%s'", verb);
     if (!command_check_form(call, is_run ? COMMAND_SECOND_FORM : COMMAND_FIRST_FORM))
         return COMMAND_EXIT_USAGE;
+    const char *misplaced = options.watch_s && !is_run && !is_baseline ? "--watch"
+                            : options.baseline && !is_check            ? "--baseline"
+                            : call->json && (is_baseline || is_check)  ? "--json"
+                                                                       : NULL;
+    if (misplaced)
+        return command_usage_error(call, "%s does not apply to this form of the command",
+                                   misplaced);
+    if (options.watch_s == 0)
+        options.watch_s = WATCH_S_DEFAULT;
     if (is_run)
         return run_rolling_upgrade(call);
+    if (is_baseline || is_check)
+        return connect_and_run(call, COMMAND_READS_CLUSTER, is_check ? run_check : run_baseline);
     return connect_and_run(call, is_finalize ? COMMAND_CHANGES_CLUSTER : COMMAND_READS_CLUSTER,
                            run_on_cluster);
 }
@@ -215,9 +246,12 @@ static const struct command_option upgrade_option_table[] = {
      .help =
          "With run: upgrade only these comma-separated daemons or machines, such as "
          "storage-a,router or 10.0.0.1. Use this to try a version on part of the cluster first."},
-    {"--watch", .value = "SECONDS", .number = &options.watch_s, .min = 1, .max = 3600,
-     .fallback = "5", .form = COMMAND_SECOND_FORM,
-     .help = "With run: how long to watch the cluster after each step."},
+    {"--watch", .value = "SECONDS", .number = &options.watch_s, .min = 1,
+     .max = UPGRADE_WATCH_S_MAX, .form = COMMAND_BOTH_FORMS,
+     .help = "With run or baseline: how long to watch the cluster before the upgrade and after "
+             "each step. Default: 5."},
+    {"--baseline", .value = "TEXT", .text = &options.baseline,
+     .help = "With check: the output of `tercet upgrade baseline`."},
     {"--to", .value = "DIR", .text = &options.to, .form = COMMAND_SECOND_FORM,
      .help = "With run: directory of the new programs for a local cluster. Default: the directory "
              "of this program."},
@@ -245,6 +279,8 @@ const struct command upgrade_command = {
     .usage = "upgrade status [options]\n"
              "upgrade run [--to DIR] [--back DIR] [--data DIR]\n"
              "upgrade run --machines DIR --package NEW.deb --back OLD.deb\n"
+             "upgrade baseline [--watch SECONDS] [options]\n"
+             "upgrade check [--baseline TEXT] [options]\n"
              "upgrade finalize [options]",
     .description =
         "Upgrade a local cluster, or the machines that `tercet init` set up, while the cluster "
@@ -253,10 +289,15 @@ const struct command upgrade_command = {
         "  status\tShow the version of each storage node, and the format level that is in effect.\n"
         "  run\tUpgrade one daemon or machine at a time, and watch the cluster after each. If "
         "requests fail, or the canaries see slow responses or wrong data, roll everything back.\n"
+        "  baseline\tFor a script that replaces the daemons itself: wait until the cluster is "
+        "healthy, measure its errors and latency, and print them for check.\n"
+        "  check\tWait up to two minutes until the cluster is healthy. With --baseline, also watch "
+        "it, and fail if run would roll back.\n"
         "  finalize\tAllow the newest formats to be written. After this, the cluster cannot be "
         "rolled back to a version that does not read them.",
     .exit_status = "  0\tSuccess.\n"
-                   "  1\tThe command failed, or the upgrade was rolled back.",
+                   "  1\tThe command failed, the cluster did not pass the check, or the upgrade "
+                   "was rolled back.",
     .options = upgrade_option_table,
     .args_min = 1,
     .args_max = 1,

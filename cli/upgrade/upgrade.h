@@ -6,6 +6,9 @@
 
 enum {
     UPGRADE_REASON_BYTES = 320,
+    UPGRADE_BASELINE_BYTES = 200,
+    UPGRADE_VERSION_BYTES = 64,
+    UPGRADE_WATCH_S_MAX = 3600,
 };
 
 struct upgrade_figures {
@@ -16,6 +19,14 @@ struct upgrade_figures {
     double contradictions; /* reads that contradict an acknowledged write */
     double latency_s;      /* total latency of the successful probes */
     double responses;
+    char version[UPGRADE_VERSION_BYTES]; /* of one daemon, with its commit; "" if unknown */
+};
+
+/* How the cluster behaved during one period before the upgrade. */
+struct upgrade_baseline {
+    uint64_t watch_s; /* length of that period, and of those that are compared with it */
+    size_t daemons;   /* the target's figures_count */
+    struct upgrade_figures figures;
 };
 
 /* ---- upgrade_run.c: upgrade one part at a time, and roll back if the cluster degrades */
@@ -23,7 +34,7 @@ struct upgrade_figures {
 enum upgrade_state {
     UPGRADE_HEALTHY, /* all daemons are ready and all groups fully replicated */
     UPGRADE_NOT_YET, /* not healthy yet; ret_why has the reason */
-    UPGRADE_LOST,    /* the daemon that was upgraded last has exited */
+    UPGRADE_LOST,    /* waiting cannot help, as when the upgraded daemon has exited */
 };
 
 /* The cluster to upgrade, divided into "parts". A part is either one daemon of a local cluster or
@@ -44,6 +55,23 @@ struct upgrade_target {
 
 /* Returns the exit status. */
 int upgrade_run(const struct upgrade_target *t, uint64_t watch_s);
+
+/* The following steps of upgrade_run do not use the target's parts. `latest` is passed to `check`.
+ */
+
+/* Wait up to two minutes until every daemon is ready and every group is fully replicated. */
+bool upgrade_wait_until_healthy(const struct upgrade_target *t, size_t latest,
+                                char ret_why[UPGRADE_REASON_BYTES]);
+struct upgrade_baseline upgrade_measure_baseline(const struct upgrade_target *t, uint64_t watch_s);
+/* Watch a healthy cluster and print its figures. Returns false if it has degraded. */
+bool upgrade_watch(const struct upgrade_target *t, size_t latest,
+                   const struct upgrade_baseline *baseline, char ret_why[UPGRADE_REASON_BYTES]);
+
+/* ---- upgrade_check.c: those steps as commands, which return the exit status */
+struct cluster;
+int upgrade_print_baseline(const struct cluster *c, uint64_t watch_s);
+/* If `baseline` is NULL, only wait until the cluster is healthy. */
+int upgrade_check(const struct cluster *c, const struct upgrade_baseline *baseline);
 
 /* ---- upgrade_local.c: upgrade a local cluster to the programs in l->bin */
 struct upgrade_local_options {
@@ -71,7 +99,7 @@ bool upgrade_is_fully_replicated(const char *metrics);
 
 /* ---- upgrade_watch.c: detect whether the cluster has degraded */
 
-/* Add the counters in one daemon's /metrics. */
+/* Add the counters in one daemon's /metrics, and record its version. */
 void upgrade_figures_add(struct upgrade_figures *f, const char *metrics);
 /* Return the increase between two samples of one daemon. A restarted daemon counts from zero. */
 struct upgrade_figures upgrade_figures_since(const struct upgrade_figures *before,
@@ -79,5 +107,10 @@ struct upgrade_figures upgrade_figures_since(const struct upgrade_figures *befor
 /* Compare two periods. Returns true, with the reason in ret_why, if the second is worse. */
 bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_figures *now,
                    char ret_why[UPGRADE_REASON_BYTES]);
+
+/* A script passes the baseline from one command to the next as a list of numbers. */
+void upgrade_baseline_format(const struct upgrade_baseline *b,
+                             char ret_text[UPGRADE_BASELINE_BYTES]);
+bool upgrade_baseline_parse(const char *text, struct upgrade_baseline *ret_baseline);
 
 #endif

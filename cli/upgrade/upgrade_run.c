@@ -1,5 +1,6 @@
 /* `tercet upgrade run`: upgrade one part of the cluster at a time, wait until it is healthy, and
  * watch it. If the cluster degrades, roll all parts back. */
+#include "base/alloc.h"
 #include "env/posix/millis.h"
 #include "upgrade.h"
 
@@ -10,12 +11,6 @@
 enum {
     SLOW_AGAIN = 2, /* extra watch periods before slow responses count */
     HEALTHY_TIMEOUT_MS = 120000,
-};
-
-struct run {
-    const struct upgrade_target *target;
-    uint64_t watch_ms;
-    struct upgrade_figures baseline; /* the baseline, measured before the upgrade */
 };
 
 bool upgrade_is_selected(const char *list, const char *name) {
@@ -30,14 +25,18 @@ bool upgrade_is_selected(const char *list, const char *name) {
 
 /* ---- watching */
 
-static struct upgrade_figures measure_period(const struct run *r) {
-    const struct upgrade_target *t = r->target;
-    struct upgrade_figures *before = calloc(2 * t->figures_count + 1, sizeof *before), sum = {0};
-    struct upgrade_figures *now = before + t->figures_count;
+/* Return the current figures of each daemon. The caller frees them. */
+static struct upgrade_figures *sample(const struct upgrade_target *t) {
+    struct upgrade_figures *figures = tc_calloc(t->figures_count + 1, sizeof *figures);
     char why[UPGRADE_REASON_BYTES];
-    (void)t->check(t->user, SIZE_MAX, before, why);
-    posix_sleep_ms(r->watch_ms);
-    (void)t->check(t->user, SIZE_MAX, now, why);
+    (void)t->check(t->user, SIZE_MAX, figures, why);
+    return figures;
+}
+
+static struct upgrade_figures measure_period(const struct upgrade_target *t, uint64_t watch_s) {
+    struct upgrade_figures *before = sample(t), sum = {0};
+    posix_sleep_ms(watch_s * 1000);
+    struct upgrade_figures *now = sample(t);
     for (size_t i = 0; i < t->figures_count; i++) {
         struct upgrade_figures f = upgrade_figures_since(&before[i], &now[i]);
         sum.requests += f.requests;
@@ -49,15 +48,19 @@ static struct upgrade_figures measure_period(const struct run *r) {
         sum.responses += f.responses;
     }
     free(before);
+    free(now);
     return sum;
 }
 
-/* Wait until every daemon is ready and every group is fully replicated. */
-static bool wait_until_healthy(const struct run *r, size_t latest, char why[UPGRADE_REASON_BYTES]) {
-    const struct upgrade_target *t = r->target;
+struct upgrade_baseline upgrade_measure_baseline(const struct upgrade_target *t, uint64_t watch_s) {
+    return (struct upgrade_baseline){watch_s, t->figures_count, measure_period(t, watch_s)};
+}
+
+bool upgrade_wait_until_healthy(const struct upgrade_target *t, size_t latest,
+                                char ret_why[UPGRADE_REASON_BYTES]) {
     uint64_t until_ms = posix_mono_ms() + HEALTHY_TIMEOUT_MS;
     for (;;) {
-        enum upgrade_state state = t->check(t->user, latest, NULL, why);
+        enum upgrade_state state = t->check(t->user, latest, NULL, ret_why);
         if (state == UPGRADE_HEALTHY)
             return true;
         if (state == UPGRADE_LOST || posix_mono_ms() > until_ms)
@@ -66,16 +69,36 @@ static bool wait_until_healthy(const struct run *r, size_t latest, char why[UPGR
     }
 }
 
+/* One disk stall can spoil the mean of a few responses, whereas a slow version stays slow. */
+static bool is_only_slow(const struct upgrade_figures *before, struct upgrade_figures now) {
+    char why[UPGRADE_REASON_BYTES];
+    bool worse = upgrade_worse(before, &now, why);
+    now.latency_s = 0;
+    return worse && !upgrade_worse(before, &now, why);
+}
+
+bool upgrade_watch(const struct upgrade_target *t, size_t latest,
+                   const struct upgrade_baseline *baseline, char ret_why[UPGRADE_REASON_BYTES]) {
+    struct upgrade_figures now = measure_period(t, baseline->watch_s);
+    for (int again = 0; again < SLOW_AGAIN && is_only_slow(&baseline->figures, now); again++)
+        now = measure_period(t, baseline->watch_s);
+    printf("%.0f requests since, %.0f failed; latency of the canaries %.1f ms\n", now.requests,
+           now.failed, now.responses > 0 ? now.latency_s / now.responses * 1e3 : 0);
+    (void)fflush(stdout);
+    /* A daemon that is off the request path can exit without changing the figures. */
+    return !upgrade_worse(&baseline->figures, &now, ret_why) &&
+           upgrade_wait_until_healthy(t, latest, ret_why);
+}
+
 /* ---- replacing */
 
-static void begin_line(const struct run *r, size_t part) {
-    printf("  %-14s ", r->target->name(r->target->user, part));
+static void begin_line(const struct upgrade_target *t, size_t part) {
+    printf("  %-14s ", t->name(t->user, part));
     (void)fflush(stdout);
 }
 
 /* Roll back all parts up to and including last, in reverse order. */
-static int roll_back(const struct run *r, size_t last, const char *why) {
-    const struct upgrade_target *t = r->target;
+static int roll_back(const struct upgrade_target *t, size_t last, const char *why) {
     bool done = true;
     printf("\n"
            "The cluster has degraded: %s\n"
@@ -83,9 +106,9 @@ static int roll_back(const struct run *r, size_t last, const char *why) {
            why);
     for (size_t i = last + 1; i-- > 0;) {
         char reason[UPGRADE_REASON_BYTES] = "";
-        begin_line(r, i);
-        bool back =
-            t->replace(t->user, i, /* back= */ true, reason) && wait_until_healthy(r, i, reason);
+        begin_line(t, i);
+        bool back = t->replace(t->user, i, /* back= */ true, reason) &&
+                    upgrade_wait_until_healthy(t, i, reason);
         printf("%s%s\n", back ? "rolled back" : "rollback failed: ", back ? "" : reason);
         done = done && back;
     }
@@ -97,47 +120,49 @@ static int roll_back(const struct run *r, size_t last, const char *why) {
     return 1;
 }
 
-/* One disk stall can spoil the mean of a few responses, whereas a slow version stays slow. */
-static bool is_only_slow(const struct run *r, struct upgrade_figures now) {
-    char why[UPGRADE_REASON_BYTES];
-    bool worse = upgrade_worse(&r->baseline, &now, why);
-    now.latency_s = 0;
-    return worse && !upgrade_worse(&r->baseline, &now, why);
+static bool upgrade_part(const struct upgrade_target *t, size_t part,
+                         const struct upgrade_baseline *baseline, char why[UPGRADE_REASON_BYTES]) {
+    uint64_t began_ms = posix_mono_ms();
+    begin_line(t, part);
+    if (!t->replace(t->user, part, /* back= */ false, why) ||
+        !upgrade_wait_until_healthy(t, part, why))
+        return false;
+    printf("replaced in %llu ms; ", (unsigned long long)(posix_mono_ms() - began_ms));
+    return upgrade_watch(t, part, baseline, why);
 }
 
-static bool upgrade_part(const struct run *r, size_t part, char why[UPGRADE_REASON_BYTES]) {
-    const struct upgrade_target *t = r->target;
-    uint64_t began_ms = posix_mono_ms();
-    begin_line(r, part);
-    if (!t->replace(t->user, part, /* back= */ false, why) || !wait_until_healthy(r, part, why))
-        return false;
-    uint64_t took_ms = posix_mono_ms() - began_ms;
-    struct upgrade_figures now = measure_period(r);
-    for (int again = 0; again < SLOW_AGAIN && is_only_slow(r, now); again++)
-        now = measure_period(r);
-    bool worse = upgrade_worse(&r->baseline, &now, why);
-    printf(
-        "replaced in %llu ms; %.0f requests since, %.0f failed; latency of the canaries %.1f ms\n",
-        (unsigned long long)took_ms, now.requests, now.failed,
-        now.responses > 0 ? now.latency_s / now.responses * 1e3 : 0);
-    return !worse;
+/* Installing the running version again is allowed, but it must not look like an upgrade. */
+static void report_done(const struct upgrade_target *t, const struct upgrade_figures *before) {
+    struct upgrade_figures *now = sample(t);
+    const char *version = NULL;
+    for (size_t i = 0; i < t->figures_count; i++)
+        if (now[i].version[0] && strcmp(before[i].version, now[i].version) != 0)
+            version = now[i].version;
+    if (version)
+        printf("\nThe replaced daemons now run version %s.\n", version);
+    else
+        printf("\nWarning: the daemons were restarted, but none has changed its version. Check "
+               "that you passed the new release.\n");
+    printf("Done. A rollback remains possible until `tercet upgrade finalize`.\n");
+    free(now);
 }
 
 int upgrade_run(const struct upgrade_target *t, uint64_t watch_s) {
-    struct run r = {.target = t, .watch_ms = watch_s * 1000};
     char why[UPGRADE_REASON_BYTES] = "";
-    if (!wait_until_healthy(&r, SIZE_MAX, why)) {
+    if (!upgrade_wait_until_healthy(t, SIZE_MAX, why)) {
         fprintf(stderr,
                 "tercet upgrade: nothing was replaced, because the cluster is not healthy: %s\n",
                 why);
         return 1;
     }
     printf("%zu to replace, each watched for %llu s\n", t->count, (unsigned long long)watch_s);
-    r.baseline = measure_period(&r);
-    for (size_t i = 0; i < t->count; i++)
-        if (!upgrade_part(&r, i, why))
-            return roll_back(&r, i, why);
-    printf("\n"
-           "Done. A rollback remains possible until `tercet upgrade finalize`.\n");
-    return 0;
+    const struct upgrade_baseline baseline = upgrade_measure_baseline(t, watch_s);
+    struct upgrade_figures *before = sample(t);
+    size_t done = 0;
+    while (done < t->count && upgrade_part(t, done, &baseline, why))
+        done++;
+    if (done == t->count)
+        report_done(t, before);
+    free(before);
+    return done == t->count ? 0 : roll_back(t, done, why);
 }

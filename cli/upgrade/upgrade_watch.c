@@ -14,6 +14,7 @@ enum {
 static const double failed_share_more = 0.01;
 static const double probes_failed_share_more = 0.1;
 static const double latency_times = 3.0, latency_s_more = 0.02;
+static const double baseline_number_max = 1e15;
 
 /* ---- reading /metrics */
 
@@ -35,9 +36,18 @@ bool upgrade_is_fully_replicated(const char *metrics) {
     return at == NULL || strtod(at + sizeof line - 1, NULL) == 0;
 }
 
+static void read_version(const char *line, char ret_version[UPGRADE_VERSION_BYTES]) {
+    char version[32], commit[24];
+    if (sscanf(line, "tercet_build_info{version=\"%31[^\"]\",commit=\"%23[^\"]", version, commit) ==
+        2)
+        snprintf(ret_version, UPGRADE_VERSION_BYTES, "%s (%s)", version, commit);
+}
+
 void upgrade_figures_add(struct upgrade_figures *f, const char *metrics) {
     while (*metrics) {
         size_t len = strcspn(metrics, "\n");
+        if (value_of(metrics, len, "tercet_build_info", NULL) > 0)
+            read_version(metrics, f->version);
         double probes = value_of(metrics, len, "tercet_canary_requests_total", NULL);
         f->requests += value_of(metrics, len, "tercet_router_requests_total", NULL);
         f->failed += value_of(metrics, len, "tercet_router_failed_total", NULL);
@@ -102,4 +112,34 @@ bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_fi
                  "a response takes %.0f ms, compared with %.0f ms before", latency_s * 1e3,
                  latency_before_s * 1e3);
     return ret_why[0] != '\0';
+}
+
+/* ---- the baseline as text */
+
+void upgrade_baseline_format(const struct upgrade_baseline *b,
+                             char ret_text[UPGRADE_BASELINE_BYTES]) {
+    const struct upgrade_figures *f = &b->figures;
+    snprintf(ret_text, UPGRADE_BASELINE_BYTES, "%u,%zu,%.9g,%.9g,%.9g,%.9g,%.9g,%.9g",
+             (unsigned)b->watch_s, b->daemons, f->requests, f->failed, f->probes, f->probes_failed,
+             f->responses, f->latency_s);
+}
+
+bool upgrade_baseline_parse(const char *text, struct upgrade_baseline *ret_baseline) {
+    struct upgrade_figures f = {0};
+    double watch_s = 0, daemons = 0;
+    double *const fields[] = {&watch_s,  &daemons,         &f.requests,  &f.failed,
+                              &f.probes, &f.probes_failed, &f.responses, &f.latency_s};
+    const size_t count = sizeof fields / sizeof fields[0];
+    for (size_t i = 0; i < count; i++) {
+        char *end;
+        *fields[i] = strtod(text, &end);
+        bool is_in_range = *fields[i] >= 0 && *fields[i] <= baseline_number_max;
+        if (end == text || *end != (i + 1 < count ? ',' : '\0') || !is_in_range)
+            return false;
+        text = end + 1;
+    }
+    if (watch_s < 1 || watch_s > UPGRADE_WATCH_S_MAX)
+        return false;
+    *ret_baseline = (struct upgrade_baseline){(uint64_t)watch_s, (size_t)daemons, f};
+    return true;
 }

@@ -63,13 +63,14 @@ def test_daemons_are_replaced_while_an_application_writes(own_cluster, tmp_path)
     new = programs(tmp_path / "new")
     with Writer(own_cluster) as writer:
         done = upgrade(own_cluster, "--to", str(new), "--only", "storage,router,autoadmin-a")
-    assert "A rollback remains possible" in done
+    assert "A rollback remains possible" in done and "none has changed its version" in done
     assert {node for node, folder in folders(own_cluster).items() if folder == new} == {
         "storage-a", "storage-b", "storage-c", "router-a", "router-b", "autoadmin-a"}
     assert writer.written > 100
     assert own_cluster.client().scan(TableName="kept", Select="COUNT", ConsistentRead=True)["Count"] == writer.written
     status = own_cluster.tercet("upgrade", "status", "--data", own_cluster.data).stdout
-    assert len(re.findall(r"storage-[abc] .* 0\.1\.0 ", status)) == 3, status
+    version = own_cluster.tercet("--version").stdout.split()[1]
+    assert len(re.findall(rf"storage-[abc] .* {re.escape(version)} ", status)) == 3, status
 
 
 def slow(tmp_path):
@@ -94,3 +95,22 @@ def test_a_broken_version_is_rolled_back(own_cluster, tmp_path, how):
     done = upgrade(own_cluster, "--to", str(programs(tmp_path / "new", **broken)), "--only", ",".join(broken), watch=3)
     assert why in done and "The cluster runs its old version again" in done, done
     assert folders(own_cluster) == before
+
+
+def test_a_script_gets_the_same_decision(own_cluster, tmp_path):
+    def step(*args):
+        return own_cluster.tercet("upgrade", *args, "--data", own_cluster.data, check=False)
+    page = Control(tmp_path / "page")
+    new = programs(tmp_path / "new", storage=f"LD_PRELOAD={PRELOADED}/chaos_shim.so TERCET_CHAOS_CONTROL={page.path}")
+    assert "Done." in upgrade(own_cluster, "--to", str(new), "--only", "storage-a,storage-b")
+    baseline = step("baseline", "--watch", "3").stdout.strip()
+    done = step("check", "--baseline", baseline)
+    assert done.returncode == 0 and int(done.stdout.split()[0]) > 0, done
+    page.slow(150, 1.0)
+    done = step("check", "--baseline", baseline)
+    assert done.returncode == 1 and "has degraded" in done.stderr, done
+    assert step("check").returncode == 0, "a rollback must be able to continue on a slow cluster"
+
+    for misuse in (["check", "--baseline", ""], ["check", "--baseline", baseline + ",1"], ["check", "--watch", "1"],
+                   ["status", "--baseline", baseline], ["baseline", "--json"]):
+        assert step(*misuse).returncode == 2, misuse
