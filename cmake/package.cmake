@@ -5,8 +5,12 @@ install(FILES ${package}/tercet@.service ${package}/tercet-local.service DESTINA
 install(FILES ${package}/tercet.bash DESTINATION share/bash-completion/completions RENAME tercet)
 install(FILES ${package}/copyright DESTINATION share/doc/tercet)
 install(DIRECTORY ${built}/man ${built}/doc DESTINATION share OPTIONAL)
+# The manual is not in share/doc, which minimal systems and images leave out.
+install(CODE "execute_process(COMMAND python3 \"${package}/manual.py\"
+    \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/tercet\" COMMAND_ERROR_IS_FATAL ANY)")
 
 set(CPACK_GENERATOR DEB)
+set(CPACK_PROJECT_CONFIG_FILE ${PROJECT_BINARY_DIR}/package_version.cmake)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_CONTACT "the Tercet authors <tercet@localhost>")

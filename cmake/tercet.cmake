@@ -50,6 +50,12 @@ function(tc_library target)
     endif()
 endfunction()
 
+# Only the installed programs link the version; see lib/daemon/process/build.h.
+add_custom_target(find_version BYPRODUCTS version.c package_version.cmake
+    COMMAND ${CMAKE_COMMAND} -P ${PROJECT_SOURCE_DIR}/cmake/version.cmake)
+add_library(version OBJECT ${PROJECT_BINARY_DIR}/version.c)
+add_dependencies(version find_version)
+
 # tc_daemon(target LINK ...): an executable of every .c file in this folder. DEVELOPERS: it is not
 # installed.
 function(tc_daemon target)
@@ -61,6 +67,7 @@ function(tc_daemon target)
     target_link_libraries(${target} PRIVATE ${ARG_LINK})
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
     if(NOT ARG_DEVELOPERS)
+        target_link_libraries(${target} PRIVATE version)
         install(TARGETS ${target} RUNTIME DESTINATION bin)
     endif()
 endfunction()

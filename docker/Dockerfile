@@ -1,6 +1,7 @@
 # The image runs a complete small cluster, or one daemon of a large one. Build it from the repository root:
 #   docker build -f docker/Dockerfile -t tercet .
 #   docker run -p 8000:8000 -v tercet:/data tercet
+# `./dev release` replaces the first stage with the files of the Debian package.
 FROM debian:bookworm-slim AS build
 COPY tools/packages.txt /src/tools/packages.txt
 RUN apt-get update -qq && grep -vE '^(clang|ccache|libcmocka)' /src/tools/packages.txt | \
@@ -24,6 +25,7 @@ RUN apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq 
     libgrpc29t64 libprotobuf-c1 libssl3t64 libcurl4t64 libdeflate0 libjemalloc2 libedit2 libexpat1 libzstd1 libmicrohttpd12t64 librdkafka1 zlib1g ca-certificates openssl >/dev/null && \
     rm -rf /var/lib/apt/lists/* && mkdir -p /data /var/lib/tercet && chown nobody /data /var/lib/tercet
 COPY --from=build /out/bin/ /usr/local/bin/
+COPY --from=build /out/share/tercet/ /usr/share/tercet/
 ENV TERCET_LOCAL_DIR=/data
 USER nobody
 VOLUME ["/data", "/var/lib/tercet"]

@@ -24,18 +24,6 @@ foreach(table ${tables} ${CMAKE_CURRENT_SOURCE_DIR}/daemon.h
 endforeach()
 file(CONFIGURE OUTPUT option_names.h CONTENT "#define TERCET_OPTION_NAMES @option_names@\n" @ONLY)
 
-# The commit comes from cmake/commit.txt if `git archive` filled it in, and otherwise from this clone.
-file(STRINGS ${PROJECT_SOURCE_DIR}/cmake/commit.txt commit)
-if(commit MATCHES "Format")
-    execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short=7 HEAD
-        OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-endif()
-if(NOT commit)
-    set(commit unknown)
-endif()
-file(CONFIGURE OUTPUT version.h CONTENT
-    "#define TERCET_VERSION \"@PROJECT_VERSION@\"\n#define TERCET_COMMIT \"@commit@\"\n" @ONLY)
-
 file(GLOB parts CONFIGURE_DEPENDS config/*.c metrics/*.c process/*.c)
 tc_library(daemon LINK env_posix base microhttpd Threads::Threads SOURCES ${parts})
 target_include_directories(daemon PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

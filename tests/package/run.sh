@@ -18,8 +18,15 @@ for directory in /etc /usr /var; do
   mount -t overlay overlay -o "lowerdir=$directory,upperdir=/run/upper$directory,workdir=/run/work$directory" "$directory" ||
     { echo "package: skipped: overlay mounts are not permitted here"; exit; }
 done
+cp "$(dirname "$0")/manual.py" /run
 cd /
 dpkg --install /run/tercet.deb
+python3 /run/manual.py /usr
+version=$(dpkg-deb --field /run/tercet.deb Version)
+dpkg --compare-versions "$version" gt 0.1.0
+for program in /usr/bin/tercet*; do
+  [[ $("$program" --version) == *" $version "* ]] || { echo "package: $program does not have the version $version" >&2; exit 1; }
+done
 
 unit_setting() { sed -n "s/^$1=//p" /lib/systemd/system/tercet-local.service; }
 read -ra command < <(unit_setting ExecStart)

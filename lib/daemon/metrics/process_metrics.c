@@ -2,9 +2,9 @@
 
 #include "base/checksum.h"
 #include "daemon/metrics/metrics_private.h"
+#include "daemon/process/build.h"
 #include "daemon/process/cgroup.h"
 #include "daemon/process/crashes.h"
-#include "version.h"
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -101,7 +101,7 @@ static double checksum_mismatches(void) {
 #define BUILD_HELP "always 1; the labels give the version, commit, node and zone"
 
 const char *daemon_version(void) {
-    return TERCET_VERSION " (" TERCET_COMMIT ")";
+    return daemon_build.text;
 }
 
 static const struct {
@@ -130,10 +130,10 @@ void daemon_process_metrics_text(const char *node, const char *zone, struct tc_b
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         tc_buf_printf(ret_text, "# HELP %s %s\n# TYPE %s %s\n%s %.3f\n", rows[i].name, rows[i].help,
                       rows[i].name, rows[i].kind, rows[i].name, rows[i].read());
-    tc_buf_append_str(
-        ret_text, "# HELP tercet_build_info " BUILD_HELP
-                  "\n# TYPE tercet_build_info gauge\ntercet_build_info{version=\"" TERCET_VERSION
-                  "\",commit=\"" TERCET_COMMIT "\",node=\"");
+    tc_buf_printf(ret_text,
+                  "# HELP tercet_build_info " BUILD_HELP "\n# TYPE tercet_build_info gauge\n"
+                  "tercet_build_info{version=\"%s\",commit=\"%s\",node=\"",
+                  daemon_build.version, daemon_build.commit);
     daemon__metric_label(ret_text, node ? node : "");
     tc_buf_append_str(ret_text, "\",zone=\"");
     daemon__metric_label(ret_text, zone ? zone : "");
