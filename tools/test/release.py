@@ -20,7 +20,7 @@ from collections.abc import Callable
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The s3 step installs a server that the integration tests use.
 TEST_STEPS = ("s3", "integration", "console_all", "mutants", "sim", "sim_asan", "models", "fuzz", "policies", "integration_asan", "outage", "keys",
-              "tokens", "kafka", "clients", "deploy", "compose", "helm", "portability")
+              "tokens", "kafka", "clients", "deploy", "compose", "artifacts", "helm", "portability")
 SCENARIO_SEEDS = {"one-way": 40, "rolling": 30, "hanging-disk": 20, "slow-reads": 20, "overload": 4, "stores": 50, "bank": 100, "bit-flips": 10,
                   "restore": 50, "streams": 50, "global": 50, "lifetime": 200, "admission": 22, "gac-outage": 4}
 CHAOS_OPTIONS = {"random": " --minutes 30", "stretched": " --round-trip-ms 80", "upgrade": ' --released "$(tests/chaos/released.sh)"'}

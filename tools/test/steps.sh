@@ -40,6 +40,7 @@ Steps of the release check (./dev test --release, which also runs new seeds and 
   kafka        triggers against a real Kafka 4 broker; needs Java
   deploy       the deployment guide and the runbooks, on containers; needs root and Go
   compose      scaling with Docker Compose; needs Docker
+  artifacts    ./dev release builds and checks the files of a release; needs Docker and micromamba
   helm         the Helm chart on a real Kubernetes API server; needs root and micromamba
   tokens       credentials from the tokens of a real Kubernetes API server; needs micromamba
   portability  unit tests on Debian 13 and on arm64; needs root
@@ -73,6 +74,7 @@ step_lint() {
     'python3 tools/compat/compat.py --check'
     'python3 tools/test/test_release.py --quiet'
     'python3 tools/test/test_dev.py --quiet'
+    'python3 tools/package/test_version.py --quiet'
   )
   printf '%s\n' "${lints[@]}" | xargs -d '\n' -n 1 -P "$jobs" sh -c
 }
@@ -192,6 +194,8 @@ step_deploy() {
 }
 
 step_compose() { packages tests/compose/packages.txt && build release && tests/compose/run.sh build/release; }
+
+step_artifacts() { release; }
 
 step_package() {
   packages tests/package/packages.txt
