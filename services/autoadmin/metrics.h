@@ -47,6 +47,7 @@
       "items in the table, as reported by its partitions' leaders")                                \
     X(GAUGE, table_bytes, "bytes", "table", "total size of the table's items")                     \
     X(GAUGE, table_groups, "", "table", "partitions of the table, not counting its indexes")       \
+    X(GAUGE, table_global, "", "table", "1 for each global table; regional tables have no series") \
     X(GAUGE, read_units_limit, "", "table,index",                                                  \
       "limit on read capacity units per second, which is the provisioned throughput or the "       \
       "on-demand maximum; absent if there is no limit")                                            \

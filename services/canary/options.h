@@ -7,11 +7,23 @@
 
 enum {
     CANARY_ROUTERS_MAX = 16,
+    CANARY_BALANCERS_MAX = 16,
 };
 
 #define CANARY_OPTIONS(X)                                                                          \
     X(ADDRS, routers, "127.0.0.1:8000", 1, CANARY_ROUTERS_MAX, "host:port,...",                    \
       "routers to probe; each is probed independently")                                            \
+    X(STRING, load_balancer, "", 0, 4096, "URL,...",                                               \
+      "load balancers to probe as well, such as https://db.example.com; an address without a "     \
+      "scheme follows --https")                                                                    \
+    X(STRING, load_balancer_ca, "", 0, 4096, "PEM file",                                           \
+      "CA certificate that signs the load balancers' certificates; if empty, --https-ca applies")  \
+    X(STRING, csm_listen, "", 0, 256, "host:port",                                                 \
+      "UDP address that receives the client-side monitoring datagrams of AWS SDKs, which use "     \
+      "port 31000 by default; if empty, none are received")                                        \
+    X(DURATION, startup_ms, "1m", 0, 3600000, "ms",                                                \
+      "how long a canary that has just started waits for the first successful write to an "        \
+      "address before it counts failures")                                                         \
     X(DURATION, interval_ms, "1s", 10, 3600000, "ms", "interval between probes of one router")     \
     X(U64, unwatched_slowdown, "1", 1, 60, "factor",                                               \
       "probe this many times less often while the probes succeed and the metrics have not been "   \

@@ -6,32 +6,44 @@
 #include "engine/system/system.h"
 #include "http/sigv4/sigv4.h"
 #include "shell_request.h"
+#include "telemetry/availability/tally/tally.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
 
 enum {
-    TABLE_GRACE_MS = 30000,
+    CREATE_PAUSE_MS = 30000,
     SETTLE_MS = 15000, /* a router keeps retrying a request for 10 s */
     WATCH_MS = 300000,
     ARENA_BYTES_MAX = 1 << 20,
 };
 
+static void set_startup_end(struct probe *p, uint64_t end_ns) {
+    p->startup_end_ns = end_ns;
+    daemon_metric_set_in(p->config.metrics->starting, p->config.router, NULL, end_ns != 0);
+}
+
 /* Record the result of a request, and return true if it succeeded. */
 static bool record_result(struct probe *p, const struct request_result *r) {
     bool ok = r->outcome[0] == '\0';
     const struct probe_config *c = &p->config;
-    daemon_metric_add(
-        daemon_metric_with(c->metrics->requests_total, c->router, ok ? "ok" : r->outcome), 1);
+    if (!ok && p->startup_end_ns != 0) {
+        DAEMON_INFO(c->log, "waiting for the cluster: router=%s op=%s outcome=%s text=\"%s\"",
+                    c->router, r->operation, r->outcome, r->text);
+        return false;
+    }
+    if (!ok)
+        p->health = PROBE_FAILING;
+    daemon_metric_add(daemon_metric_with(p->requests_total, c->router, ok ? "ok" : r->outcome), 1);
     if (ok)
-        daemon_metric_observe(
-            daemon_metric_with(c->metrics->request_seconds, c->router, r->operation), r->took_ns);
+        daemon_metric_observe(daemon_metric_with(p->request_seconds, c->router, r->operation),
+                              r->took_ns);
     else
         DAEMON_WARN(c->log, "request failed: router=%s op=%s outcome=%s http=%ld text=\"%s\"",
                     c->router, r->operation, r->outcome, r->http_status, r->text);
     for (uint64_t i = 0; i < p->weight; i++)
-        availability_reporter_count(c->availability, tc_slice_str(p->table),
+        availability_reporter_count(c->availability, tc_slice_str(p->row),
                                     (uint64_t)((int64_t)time(NULL) + p->ahead_s), !ok);
     pthread_mutex_lock(&p->lock);
     p->state.window_count += p->weight;
@@ -71,7 +83,6 @@ static void handle_counter_too_high(struct probe *p, const char *what, uint64_t 
         report_inconsistency(p, what, value);
 }
 
-/* The zone's table does not exist at first. Create it, and tolerate failures for a while. */
 static void create_table(struct probe *p) {
     tc_buf_clear(&p->body);
     json_begin(&p->body);
@@ -88,21 +99,17 @@ static void create_table(struct probe *p) {
     else
         DAEMON_INFO(p->config.log, "table created: router=%s table=%s outcome=ok", p->config.router,
                     p->table);
-    p->table_grace_ns = daemon_now_ns() + TABLE_GRACE_MS * UINT64_C(1000000);
+    if (r.outcome[0] == '\0' || strcmp(r.outcome, "ResourceInUseException") == 0)
+        p->create_after_ns = daemon_now_ns() + CREATE_PAUSE_MS * UINT64_C(1000000);
 }
 
-/* Return true if the request failed only because the table is new. If the table existed and has
- * disappeared, it is created again, but the failure counts. */
-static bool is_table_new(struct probe *p, const struct request_result *r) {
-    p->has_seen_table |= r->outcome[0] == '\0';
+/* The zone's table does not exist at first, and an operator may delete it later. */
+static void create_table_if_missing(struct probe *p, const struct request_result *r) {
     if (strcmp(r->outcome, "ResourceNotFoundException") != 0)
-        return false;
+        return;
     p->known = false;
-    if (daemon_now_ns() < p->table_grace_ns)
-        return true;
-    bool first = p->table_grace_ns == 0 && !p->has_seen_table;
-    create_table(p);
-    return first;
+    if (daemon_now_ns() >= p->create_after_ns)
+        create_table(p);
 }
 
 /* Read the counter consistently. Returns false if the request failed. A missing item reads as 0. */
@@ -115,8 +122,7 @@ static bool read_counter(struct probe *p, uint64_t *ret_value) {
     json_add_text(&p->body, "S", p->key);
     tc_buf_append_str(&p->body, "}},\"ConsistentRead\":true}");
     struct request_result r = request_send(p, "GetItem");
-    if (is_table_new(p, &r))
-        return false;
+    create_table_if_missing(p, &r);
     if (r.outcome[0] == '\0' && request_counter(p, ret_value) != TC_OK)
         snprintf(r.outcome, sizeof r.outcome, "malformed");
     return record_result(p, &r);
@@ -140,11 +146,14 @@ static void write_counter(struct probe *p) {
         handle_counter_too_high(p, "the counter has a value that was never written", next);
         return;
     }
-    if (is_table_new(p, &r) || !record_result(p, &r))
+    create_table_if_missing(p, &r);
+    if (!record_result(p, &r))
         return;
     p->acked = next;
-    if (p->settled_ns == UINT64_MAX)
+    if (p->settled_ns == UINT64_MAX) {
         p->settled_ns = daemon_now_ns() + SETTLE_MS * UINT64_C(1000000);
+        set_startup_end(p, 0);
+    }
 }
 
 static void probe_once(struct probe *p) {
@@ -179,7 +188,10 @@ static void probe_if_due(struct probe *p, uint64_t now_ns) {
         return;
     uint64_t before = problem_count(p);
     probe_once(p);
-    pace_end(&p->pace, p->known && problem_count(p) == before);
+    const bool ok = p->startup_end_ns == 0 && p->known && problem_count(p) == before;
+    if (ok)
+        p->health = PROBE_SERVED;
+    pace_end(&p->pace, ok);
     tc_arena_reset(&p->arena);
 }
 
@@ -196,7 +208,7 @@ static void roll_window(struct probe *p, uint64_t now_ns) {
         s->window_end_ns = now_ns + p->config.options->window_ms * 1000000U;
     }
     pthread_mutex_unlock(&p->lock);
-    if (ended)
+    if (ended && !p->config.is_balancer)
         daemon_metric_set(
             daemon_metric_with(p->config.metrics->availability_ppm, p->config.router, NULL),
             (int64_t)ppm);
@@ -208,6 +220,8 @@ static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now
     struct probe *p = user;
     (void)entries;
     TC_ASSERT(count == 0);
+    if (p->startup_end_ns != 0 && now_ns >= p->startup_end_ns)
+        set_startup_end(p, 0);
     roll_window(p, now_ns);
     probe_if_due(p, now_ns);
     return period_next_ns(now_ns, p->config.options->interval_ms);
@@ -215,18 +229,26 @@ static uint64_t run_probe(void *user, void **entries, size_t count, uint64_t now
 
 /* Prometheus computes rates between two exports, so each counter must be exported as 0 before its
  * first increment. */
-static void create_series(const struct probe_config *c) {
+static void create_series(struct probe *p) {
+    const struct probe_config *c = &p->config;
+    const struct canary_metrics *m = c->metrics;
+    p->requests_total = c->is_balancer ? m->balancer_requests_total : m->requests_total;
+    p->request_seconds = c->is_balancer ? m->balancer_request_seconds : m->request_seconds;
     static const char *const outcomes[] = {"ok", "timeout", "unreachable"};
     for (size_t i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++)
-        (void)daemon_metric_with(c->metrics->requests_total, c->router, outcomes[i]);
+        (void)daemon_metric_with(p->requests_total, c->router, outcomes[i]);
     (void)daemon_metric_with(c->metrics->inconsistent_total, c->router, NULL);
 }
 
 tc_err probe_start(struct probe *p, const struct probe_config *config) {
     *p = (struct probe){.config = *config, .pace.slowdown = config->options->unwatched_slowdown};
-    create_series(config);
+    create_series(p);
+    set_startup_end(p, daemon_now_ns() + config->options->startup_ms * 1000000U);
     snprintf(p->table, sizeof p->table, SYSTEM_TABLE_PREFIX "%s", config->zone);
-    snprintf(p->key, sizeof p->key, "%s/%s", config->node, config->router);
+    /* A load balancer's address may also be listed as a router, and must not share its counter. */
+    const char *suffix = config->is_balancer ? AVAILABILITY_BALANCER : "";
+    snprintf(p->key, sizeof p->key, "%s/%s%s", config->node, config->router, suffix);
+    snprintf(p->row, sizeof p->row, "%s%s", p->table, suffix);
     p->signer = sigv4_new();
     tc_arena_init(&p->arena, ARENA_BYTES_MAX);
     pthread_mutex_init(&p->lock, NULL);

@@ -1,4 +1,4 @@
-/* Probes one router continuously, as a client would, on its own thread.
+/* Probes one router or load balancer continuously, as a client would, on its own thread.
  *
  * A probe writes the next value of a counter with a PutItem whose condition is that the stored
  * value is lower, and then reads the counter with a consistent GetItem. The read must satisfy:
@@ -12,6 +12,9 @@
  * Requests are never retried, because a single failure is visible to a client. The only exception
  * is a request rejected for clock skew, which is signed again with the router's time. The AWS SDKs
  * also retry in that case, so applications do not see the failure.
+ *
+ * A canary usually starts together with its cluster. Failures therefore count only from the first
+ * acknowledged write, or after --startup-ms if there is none.
  */
 #ifndef TC_SERVICES_CANARY_SHELL_PROBE_H
 #define TC_SERVICES_CANARY_SHELL_PROBE_H
@@ -35,9 +38,16 @@ struct probe_config {
     const struct canary_metrics *metrics;
     struct availability_reporter *availability; /* may be NULL */
     struct daemon_log *log;
-    const char *router; /* HOST:PORT */
-    const char *node;   /* this canary's name, which is part of the counter's key */
-    const char *zone;   /* part of the table's name */
+    const char *router; /* HOST:PORT; for a load balancer, also a URL without a path */
+    bool is_balancer;
+    const char *node; /* this canary's name, which is part of the counter's key */
+    const char *zone; /* part of the table's name */
+};
+
+enum probe_health {
+    PROBE_STARTING,
+    PROBE_SERVED, /* the latest write and read both succeeded */
+    PROBE_FAILING,
 };
 
 /* What /status shows; copied under the lock. */
@@ -61,8 +71,11 @@ struct probe {
     /* Until this time, a write by an earlier canary process may still commit from the log of a
      * group that had no leader. The period starts at this process's first write. */
     uint64_t settled_ns;
-    uint64_t table_grace_ns; /* until this time, a new table may still be unavailable */
-    bool has_seen_table;
+    uint64_t create_after_ns; /* until this time, a missing table is still being created */
+    uint64_t startup_end_ns;  /* 0 once failures count */
+    _Atomic enum probe_health health;
+    struct daemon_metric *requests_total, *request_seconds; /* of routers or of load balancers */
+    char row[96];                                           /* in the availability statistics */
     struct pace pace;
     uint64_t weight; /* of the current probe in the availability figures */
     _Atomic uint64_t watched_until_ns;

@@ -12,12 +12,15 @@
 
 void request_open(struct probe *p) {
     const struct canary_options *o = p->config.options;
-    snprintf(p->url, sizeof p->url, "%s://%s/", o->https ? "https" : "http", p->config.router);
+    const char *scheme = strstr(p->config.router, "://") ? "" : o->https ? "https://" : "http://";
+    const char *ca =
+        p->config.is_balancer && o->load_balancer_ca[0] ? o->load_balancer_ca : o->https_ca;
+    snprintf(p->url, sizeof p->url, "%s%s/", scheme, p->config.router);
     p->connection = (struct client_connection){
         .target = {.endpoint = p->url,
                    .region = o->region,
                    .means_endpoint = true,
-                   .ca = o->https_ca[0] ? o->https_ca : NULL,
+                   .ca = ca[0] ? ca : NULL,
                    .key_id = o->access_key,
                    .secret = o->secret_key},
         .http.request = {.response = &p->answer,

@@ -43,6 +43,8 @@ static void set_table(const struct autoadmin_metrics *m, const struct shell_view
         daemon_metric_set_in(m->table_bytes, d->name, NULL, (int64_t)sum.bytes);
     }
     daemon_metric_set_in(m->table_groups, d->name, NULL, (int64_t)d->n_group_ids);
+    if (d->global)
+        daemon_metric_set_in(m->table_global, d->name, NULL, 1);
     set_limits(m, d->name, "", provisioned ? d->rcu : d->max_read_units,
                provisioned ? d->wcu : d->max_write_units);
     for (size_t i = 0; i < d->n_indexes; i++) {
@@ -170,6 +172,7 @@ static void sweep_pass(const struct autoadmin_metrics *m) {
         m->table_items,
         m->table_bytes,
         m->table_groups,
+        m->table_global,
         m->read_units_limit,
         m->write_units_limit,
         m->index_built_percent,

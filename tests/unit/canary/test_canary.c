@@ -1,5 +1,6 @@
 /* Runs the canary against a minimal fake router. The table must be created first, and responses are
  * correct, throttled, late or inconsistent. */
+#include "csm.h"
 #include "http/client/exchange.h"
 #include "shell_probe.h"
 
@@ -19,6 +20,8 @@ enum fake_mode {
     FAKE_REFUSES, /* every write is throttled */
     FAKE_FORGETS, /* acknowledges writes and drops them */
     FAKE_LATE,    /* applies a write, then lets the client time out */
+    FAKE_STARTS,  /* fails the first CreateTable, the first three writes, and the sixth write */
+    FAKE_STUCK,   /* the table never becomes active */
 };
 
 struct fake {
@@ -29,7 +32,7 @@ struct fake {
     enum fake_mode mode;
     bool has_table;
     unsigned long long counter;
-    int creates, gets, puts, unsigned_count;
+    int creates, gets, puts, misses, unsigned_count;
 };
 
 struct upload {
@@ -58,10 +61,13 @@ static const char *serve(struct fake *f, const char *target, const char *body, u
     *status = 200;
     if (strstr(target, "CreateTable")) {
         f->creates++;
-        f->has_table = true;
+        if (f->mode == FAKE_STARTS && f->creates == 1)
+            *status = 503;
+        f->has_table = *status == 200 && f->mode != FAKE_STUCK;
         return "{}";
     }
     *status = 400;
+    f->misses += !f->has_table;
     if (!f->has_table)
         return no_table;
     if (strstr(target, "GetItem")) {
@@ -72,7 +78,7 @@ static const char *serve(struct fake *f, const char *target, const char *body, u
         return f->counter ? text : "{}";
     }
     f->puts++;
-    if (f->mode == FAKE_REFUSES)
+    if (f->mode == FAKE_REFUSES || (f->mode == FAKE_STARTS && (f->puts <= 3 || f->puts == 6)))
         return throttled;
     const char *n = strstr(body, "\"n\":{\"N\":\"");
     if (f->mode != FAKE_FORGETS && n)
@@ -147,6 +153,9 @@ static void fixture_start(struct fixture *x, enum fake_mode mode, bool has_table
     options = (struct canary_options){.interval_ms = 10,
                                       .unwatched_slowdown = 1,
                                       .timeout_ms = mode == FAKE_LATE ? 50 : 10000,
+                                      .startup_ms = has_table            ? 0
+                                                    : mode == FAKE_STUCK ? 50
+                                                                         : 3600000,
                                       .window_ms = 100,
                                       .https_ca = "",
                                       .region = "us-east-1",
@@ -198,6 +207,27 @@ static void test_honest(void **state) {
     assert_true(x.fake.counter >= 12);
     struct daemon_metric *ppm = daemon_metric_with(metrics.availability_ppm, x.router, NULL);
     assert_int_equal(daemon_metric_value(ppm), 1000000);
+    daemon_metrics_free(x.metrics);
+}
+
+static void test_failures_count_from_the_first_write(void **state) {
+    (void)state;
+    struct fixture x;
+    fixture_start(&x, FAKE_STARTS, /* has_table= */ false);
+    wait_for(&x, &x.fake.puts, 8);
+    assert_int_equal(x.probe.health, PROBE_SERVED);
+    assert_int_equal(fixture_stop(&x).failed_count, 1);
+    assert_int_equal(x.fake.misses, 2);
+    daemon_metrics_free(x.metrics);
+}
+
+static void test_a_cluster_that_never_starts_fails(void **state) {
+    (void)state;
+    struct fixture x;
+    fixture_start(&x, FAKE_STUCK, /* has_table= */ false);
+    wait_for(&x, &x.fake.misses, 12);
+    assert_int_equal(x.probe.health, PROBE_FAILING);
+    assert_true(fixture_stop(&x).failed_count >= 5);
     daemon_metrics_free(x.metrics);
 }
 
@@ -257,11 +287,54 @@ static void test_pace(void **state) {
     expect_weights(3, ".....xxx........", "1111003111102003");
 }
 
+/* Decode a GetItem call in which `members` replace the defaults. */
+static tc_err decode(const char *members, struct csm_call *ret_call) {
+    static struct csm_clients clients;
+    struct tc_arena scratch = {0};
+    char text[512];
+    snprintf(text, sizeof text,
+             "{\"Version\":1,\"Type\":\"ApiCall\",\"Service\":\"DynamoDB\","
+             "\"Api\":\"GetItem\",\"AttemptCount\":1,%s}",
+             members);
+    const tc_err err = csm_decode(tc_slice_str(text), &clients, &scratch, ret_call);
+    tc_arena_deinit(&scratch);
+    return err;
+}
+
+static void test_datagrams(void **state) {
+    (void)state;
+    struct csm_call call = {0};
+    assert_int_equal(decode("\"Service\":\"S3\"", &call), TC_EUNSUPPORTED);
+    assert_int_equal(decode("\"AttemptCount\":0", &call), TC_EUNSUPPORTED);
+    assert_int_equal(decode("\"Latency\":-1", &call), TC_EINVAL);
+    assert_int_equal(decode("\"FinalHttpStatusCode\":503,\"Api\":\"New\"", &call), TC_OK);
+    assert_int_equal(call.outcome, CSM_SERVER_ERROR);
+    assert_string_equal(call.operation, "other");
+    assert_string_equal(call.client, "default");
+    assert_int_equal(
+        decode("\"FinalHttpStatusCode\":400,\"FinalAwsException\":\"ThrottlingException\"", &call),
+        TC_OK);
+    assert_int_equal(call.outcome, CSM_THROTTLED);
+    for (int i = 0; i <= CSM_CLIENTS_MAX; i++) {
+        char member[64];
+        snprintf(member, sizeof member, "\"ClientId\":\"app %d\"", i);
+        assert_int_equal(decode(member, &call), TC_OK);
+    }
+    assert_string_equal(call.client, "other");
+    assert_int_equal(decode("\"ClientId\":\"app 7\"", &call), TC_OK);
+    assert_string_equal(call.client, "app_7");
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_honest),          cmocka_unit_test(test_pace),
-        cmocka_unit_test(test_refused),         cmocka_unit_test(test_lost_writes),
+        cmocka_unit_test(test_honest),
+        cmocka_unit_test(test_pace),
+        cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_lost_writes),
         cmocka_unit_test(test_unknown_outcome),
+        cmocka_unit_test(test_failures_count_from_the_first_write),
+        cmocka_unit_test(test_a_cluster_that_never_starts_fails),
+        cmocka_unit_test(test_datagrams),
     };
     http_client_init();
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,12 +10,19 @@
 #include "base/map.h"
 #include "proto/availability.pb-c.h"
 
+/* A canary marks what it measures besides single routers with a suffix of the row's table. No real
+ * table has such a name, and every release can store it. */
+#define AVAILABILITY_CLUSTER  "(cluster)"  /* intervals, which fail if clients cannot be served */
+#define AVAILABILITY_BALANCER "(balancer)" /* probes through a load balancer */
+#define AVAILABILITY_SDK      "(sdk)"      /* calls that an SDK reported; follows the client ID */
+
 enum {
     AVAILABILITY_VERSION = 1,
     AVAILABILITY_WINDOW_S = 300,
     AVAILABILITY_HOUR_WINDOWS = 12,
     AVAILABILITY_DAY_WINDOWS = 288,
-    AVAILABILITY_FAILED_PPM_MAX = 100, /* the objective of 99.99 % */
+    AVAILABILITY_FAILED_PPM_MAX = 100,       /* the objective of 99.99 % */
+    AVAILABILITY_GLOBAL_FAILED_PPM_MAX = 10, /* 99.999 % for a global table */
     /* Reports are accepted for this many hours after their day has ended. */
     AVAILABILITY_LATE_HOURS = 12,
     /* Tables beyond this number of rows are counted together, under the name "(other)". */
