@@ -52,4 +52,4 @@ def test_requests_and_failures_are_counted_exactly(cluster):
     overview, detail = (cluster.tercet("availability", *table, "--data", cluster.data).stdout for table in ((), ("orders",)))
     print(overview, detail)
     assert any(line.split()[:2] == ["100.0000", "%"] and line.endswith("quiet") for line in overview.splitlines())
-    assert "#" in detail and "router  1 of " in detail
+    assert "#" in detail and "router    1 of " in detail
