@@ -373,3 +373,16 @@ def test_the_stream_follows_child_shards(console, cluster, db, name):
     expect(rows(page, "Stream records").filter(has_text='{pk: "0"}')).to_contain_text(["Remove", "Modify", "Insert"])
     click(page, "Details")
     expect(rows(page, "Changes")).to_contain_text([AWKWARD_SHOWN])
+
+
+def test_twenty_wide_items_fit_on_a_screen(console, db, table):
+    text = "A long description\nof several lines. " * 8
+    attributes = {f"text{i}": {"S": text} for i in range(6)} | {"list": {"L": [{"S": text}]}, "size": {"N": "123456789012"}}
+    items = [{"pk": {"S": "package#libboost-program-options"}, "sk": {"N": str(i)}} | attributes for i in range(20)]
+    db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": item}} for item in items]})
+    page = console.open(f"/tables/{table}/items")
+    expect(rows(page).nth(19).get_by_role("button")).to_be_in_viewport(ratio=1)
+    values = rows(page).first.locator(".item-value")
+    uncut = values.evaluate_all("(all) => all.filter((e) => e.scrollWidth <= e.clientWidth).map((e) => e.textContent)")
+    assert uncut == [items[0]["pk"]["S"], "0", "123456789012"]
+    expect(values.nth(3)).to_have_attribute("title", "String: " + text.replace("\n", "\\n"))

@@ -1,11 +1,13 @@
 // Shows items as the rows of a table.
 import { button } from "../../components/form.js";
 import { DataTable } from "../../components/table.js";
-import { literal } from "../../lib/text.js";
-import { attribute, attributeNames, TYPE_NAMES, valueText } from "./values.js";
+import { literal, visible } from "../../lib/text.js";
+import { attribute, attributeNames, isSet, TYPE_NAMES, valueText } from "./values.js";
 
 const COLUMNS_MAX = 40;
 const CELL_CHARS_MAX = 200;
+const TOOLTIP_CHARS_MAX = 1000;
+const SHORT_CHARS_MAX = 20;
 
 /** @typedef {import("./values.js").Item} Item */
 
@@ -17,20 +19,36 @@ export function valueCell(value) {
   if (!value) return null;
   const [type] = Object.keys(value);
   const text = valueText(value);
-  return m("span.item-value", { "data-type": type, title: TYPE_NAMES[type] }, text ? excerpt(text) : m("em.muted", "empty"));
+  const title = `${TYPE_NAMES[type]}: ${visible(text.slice(0, TOOLTIP_CHARS_MAX))}${text.length > TOOLTIP_CHARS_MAX ? "…" : ""}`;
+  return m("span.item-value", { "data-type": type, title }, text ? excerpt(text) : m("em.muted", "empty"));
 }
 
 /** @param {object} value */
 export const jsonBlock = (value) =>
   m("pre.item-json.mono", { tabindex: 0 }, JSON.stringify(value, null, 2).split("\n").map((line) => [literal(line), "\n"]));
 
+/** @param {import("./values.js").Value | undefined} value @param {boolean} isKey */
+function gridCell(value, isKey) {
+  if (!value) return null;
+  if (isKey) return m(".item-cell.key", valueCell(value));
+  return m(".item-cell", { class: !value.N && valueText(value).length > SHORT_CHARS_MAX ? "long" : "" }, valueCell(value));
+}
+
+/** Maps, lists and sets say little on one line, so their columns come last. @param {Item[]} items @param {string[]} keyNames */
+function columnNames(items, keyNames) {
+  const collections = new Set(items.flatMap(Object.entries).filter(([, v]) => v.M || v.L || isSet(Object.keys(v)[0])).map(([name]) => name));
+  return attributeNames(items, keyNames).sort((a, b) => Number(collections.has(a)) - Number(collections.has(b)));
+}
+
 /** @param {Item[]} items @param {import("./schema.js").Key[]} keys @param {(item: Item) => unknown} [onopen] */
 export function itemGrid(items, keys, onopen) {
-  const names = attributeNames(items, keys.map(({ name }) => name));
+  const keyNames = keys.map(({ name }) => name);
+  const names = columnNames(items, keyNames);
   /** @type {import("../../components/table.js").Column<Item>[]} */
-  const columns = names.slice(0, COLUMNS_MAX).map((name) => ({ title: excerpt(name), cell: (item) => valueCell(attribute(item, name)) }));
+  const columns = names.slice(0, COLUMNS_MAX).map((name) =>
+    ({ title: excerpt(name), cell: (item) => gridCell(attribute(item, name), keyNames.includes(name)) }));
   if (onopen) {
-    columns.unshift({ title: "", cell: (item) => button({ small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open") });
+    columns.unshift({ title: "", cell: (item) => button({ kind: "quiet", small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open") });
   }
   return m(".item-grid",
     m(DataTable, { label: "Items", rows: items, columns, pageSize: items.length }),

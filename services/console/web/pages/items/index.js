@@ -68,7 +68,7 @@ const Browser = ({ attrs: { schema } }) => {
     onremove: () => cursor.stop(),
     view: () =>
       m(".stack",
-        card({}, searchForm(search, schema.sources, submit.run)),
+        m(".item-search", card({}, searchForm(search, schema.sources, submit.run))),
         errorNotice(submit.error ?? open.error),
         m(Results, { cursor, onopen: open.run, actions: actions(), hint: "Create an item, import a file, or change the search." }),
         dialog?.()),
