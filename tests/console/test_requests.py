@@ -53,6 +53,16 @@ def test_the_keyboard_leads_from_the_list_to_a_waterfall(console, table):
     console.check("requests-waterfall")
 
 
+def test_probes_are_listed_only_on_request(console, table):
+    page = console.open("/requests")
+    expect(page.get_by_role("table")).to_be_visible()
+    probes = page.get_by_role("row").filter(has_text="tercet-canary-")
+    expect(probes).to_have_count(0)
+    page.get_by_role("button", name="Probes").click()
+    probes.first.get_by_role("link").click()
+    expect(page.get_by_role("table", name="Spans")).to_be_visible()
+
+
 def test_empty_incomplete_and_failing_lists(reader):
     page = reader.open("/requests/1")
     expect(page.get_by_text("This request is not available")).to_be_visible()
@@ -73,4 +83,4 @@ def test_empty_incomplete_and_failing_lists(reader):
 
 def test_the_view_checks_its_permission_and_parameters(console, browse, user_key):
     assert "AccessDenied" in browse(key=user_key("dynamodb:*")).api("views/requests").json()["__type"]
-    assert [console.api(f"views/requests?{query}").status for query in ("minutes=61", "id=x")] == [400, 400]
+    assert [console.api(f"views/requests?{query}").status for query in ("minutes=61", "id=x", "probes=2")] == [400] * 3

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "base/sort.h"
+#include "engine/system/system.h"
 #include "proto/arena.h"
 
 #include <pthread.h>
@@ -22,6 +23,12 @@ struct tracing_slowest {
     pthread_mutex_t lock;
     struct minute minutes[TRACING_SLOWEST_MINUTES];
 };
+
+bool tracing_is_probe(struct tc_slice table, const char *operation) {
+    return tc_slice_has_prefix(table, TC_SLICE_LIT(SYSTEM_TABLE_PREFIX)) ||
+           strcmp(operation, "SignIn") == 0 || strcmp(operation, "ViewCluster") == 0 ||
+           strcmp(operation, "ViewTable") == 0;
+}
 
 struct tracing_slowest *tracing_slowest_new(void) {
     struct tracing_slowest *s = tc_calloc(1, sizeof *s);

@@ -12,6 +12,10 @@ enum {
 
 struct tracing_slowest;
 
+/* Return true for the cluster's own requests: those to internal tables, such as the canaries'
+ * probes, and the console's permission checks. */
+bool tracing_is_probe(struct tc_slice table, const char *operation);
+
 struct tracing_slowest *tracing_slowest_new(void);
 /* NULL is a no-op. */
 void tracing_slowest_free(struct tracing_slowest *s);

@@ -1,6 +1,7 @@
 /* The slowest recent requests of all routers.
  *
  *    ?minutes=N&tableName=T&operation=O   a list, in which each request has only its first span
+ *    ?probes=1&...                        the same list of the cluster's own requests
  *    ?id=N                                the request whose first span has this id, with all spans
  */
 #include "list.h"
@@ -68,7 +69,15 @@ static int slowest_first(const void *left, const void *right) {
     return (a_ns < b_ns) - (a_ns > b_ns);
 }
 
-static void emit_slowest(struct roster_members routers, struct tc_arena *arena) {
+/* A router of an earlier release lists probes and other requests together. */
+static bool is_requested(const Tercet__Pb__Trace *t, const Tercet__Pb__SlowestRequest *request) {
+    return t->n_spans > 0 &&
+           (request->span_id != 0 ||
+            tracing_is_probe(tc_slice_str(t->table), t->spans[0]->name) == (bool)request->probes);
+}
+
+static void emit_slowest(struct roster_members routers, const Tercet__Pb__SlowestRequest *request,
+                         struct tc_arena *arena) {
     struct found *found =
         tc_arena_calloc(arena, routers.count * TRACING_SLOWEST_LISTED + 1, sizeof *found);
     TC_ASSERT(found != NULL);
@@ -76,7 +85,7 @@ static void emit_slowest(struct roster_members routers, struct tc_arena *arena) 
     for (size_t i = 0; i < routers.count; i++) {
         const Tercet__Pb__SlowestReply *reply = routers.at[i].reply;
         for (size_t k = 0; reply && k < reply->n_traces && k < TRACING_SLOWEST_LISTED; k++)
-            if (reply->traces[k]->n_spans > 0)
+            if (is_requested(reply->traces[k], request))
                 found[count++] = (struct found){reply->traces[k], routers.at[i].node};
     }
     tc_sort(found, count, sizeof *found, slowest_first);
@@ -108,9 +117,11 @@ static char *text_parameter(struct view *v, const char *name) {
 
 tc_err view_requests(struct view *v) {
     Tercet__Pb__SlowestRequest request = TERCET__PB__SLOWEST_REQUEST__INIT;
-    uint64_t minutes = TRACING_SLOWEST_MINUTES;
+    uint64_t minutes = TRACING_SLOWEST_MINUTES, probes = 0;
     TC_TRY(view_number(v, "minutes", 1, TRACING_SLOWEST_MINUTES, &minutes));
     TC_TRY(view_number(v, "id", 1, INT64_MAX, &request.span_id));
+    TC_TRY(view_number(v, "probes", 0, 1, &probes));
+    request.probes = probes != 0 && request.span_id == 0;
     request.window_s = (uint32_t)minutes * 60;
     request.table = text_parameter(v, "tableName");
     request.operation = text_parameter(v, "operation");
@@ -121,7 +132,7 @@ tc_err view_requests(struct view *v) {
 
     emit_object(NULL);
     emit_uint("routers", routers.count);
-    emit_slowest(routers, v->arena);
+    emit_slowest(routers, &request, v->arena);
     emit_missing(routers);
     emit_end();
     return TC_OK;

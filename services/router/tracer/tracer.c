@@ -16,6 +16,7 @@ enum {
 
 tc_err tracer_start(struct tracer *t, const struct exporter_config *config, uint64_t sample_ppm) {
     t->slowest = tracing_slowest_new();
+    t->slowest_probes = tracing_slowest_new();
     if (config->collector == NULL)
         return TC_OK;
     t->sample_ppm = sample_ppm;
@@ -25,6 +26,7 @@ tc_err tracer_start(struct tracer *t, const struct exporter_config *config, uint
 void tracer_stop(struct tracer *t) {
     exporter_stop(t->exporter);
     tracing_slowest_free(t->slowest);
+    tracing_slowest_free(t->slowest_probes);
     *t = (struct tracer){0};
 }
 
@@ -88,8 +90,8 @@ static struct tc_slice table_parameter(const struct api_request *req) {
     return TC_SLICE_EMPTY;
 }
 
-static void keep(const struct tracer *t, const struct api_request *req,
-                 const struct tracer_outcome *outcome) {
+static void keep(const struct tracer *t, struct tracing_slowest *slowest,
+                 const struct api_request *req, const struct tracer_outcome *outcome) {
     const struct http_head *head = req->http->head;
     struct tracing trace = *req->trace;
     struct tracing_state state = {0};
@@ -107,8 +109,8 @@ static void keep(const struct tracer *t, const struct api_request *req,
     trace.error = outcome->error;
     trace.is_fault = outcome->is_fault;
     trace.start_unix_ns = unix_ns_at(trace.start_ns);
-    if (tracing_slowest_admits(t->slowest, &trace))
-        tracing_slowest_add(t->slowest, &trace);
+    if (tracing_slowest_admits(slowest, &trace))
+        tracing_slowest_add(slowest, &trace);
     if (is_exported(t, &trace))
         exporter_add(t->exporter, &trace);
 }
@@ -119,8 +121,11 @@ void tracer_end(const struct tracer *t, const struct api_request *req,
     if (trace == NULL)
         return;
     trace->end_ns = trace->start_ns + outcome->took_ns;
-    if (is_exported(t, trace) || tracing_slowest_admits(t->slowest, trace))
-        keep(t, req, outcome);
+    const struct tc_slice table = req->table ? tc_slice_str(req->table) : table_parameter(req);
+    struct tracing_slowest *slowest =
+        tracing_is_probe(table, outcome->operation) ? t->slowest_probes : t->slowest;
+    if (is_exported(t, trace) || tracing_slowest_admits(slowest, trace))
+        keep(t, slowest, req, outcome);
     tracing_deinit(trace);
 }
 
@@ -130,8 +135,10 @@ static void list_slowest(void *user, struct rpc_call *call, struct tc_slice payl
     const Tercet__Pb__SlowestRequest *request =
         proto_arena_unpack(&arena, &tercet__pb__slowest_request__descriptor, payload);
     if (request) {
-        const Tercet__Pb__SlowestReply *reply =
-            tracing_slowest_list(t->slowest, request, daemon_now_ns(), &arena);
+        const Tercet__Pb__SlowestReply *reply = tracing_slowest_list(
+            request->probes ? t->slowest_probes : t->slowest, request, daemon_now_ns(), &arena);
+        if (request->span_id != 0 && reply->n_traces == 0)
+            reply = tracing_slowest_list(t->slowest_probes, request, daemon_now_ns(), &arena);
         rpc_call_reply(call, TC_OK, proto_arena_pack(&arena, &reply->base));
     } else {
         rpc_call_reply(call, TC_EINVAL, TC_SLICE_EMPTY);

@@ -11,7 +11,8 @@
 
 struct tracer {
     struct tracing_slowest *slowest;
-    struct exporter *exporter; /* NULL without a collector */
+    struct tracing_slowest *slowest_probes; /* separate, so that they displace no other request */
+    struct exporter *exporter;              /* NULL without a collector */
     uint64_t sample_ppm;
 };
 

@@ -14,6 +14,7 @@ import { outcome } from "./trace.js";
 
 const POLL_MS = 10000;
 const PERIODS = [{ value: "5", label: "5 min" }, { value: "15", label: "15 min" }, { value: "60", label: "1 hour" }];
+const SOURCES = [{ value: "0", label: "Applications" }, { value: "1", label: "Probes" }];
 
 /** @type {{title: string, cell: (t: Trace) => Children, numeric?: boolean, sortBy?: (t: Trace) => number}[]} */
 const COLUMNS = [
@@ -34,26 +35,23 @@ function listing({ requests, routers, missing }) {
   return m(".stack",
     missing.length > 0 && notice({ tone: "warn", title: "The requests of some routers are missing" },
       missing.map(({ router, problem }) => m("div", literal(`${router}: ${problem}`)))),
-    requests.some(({ table }) => table?.startsWith("tercet-canary-")) &&
-      m("p.muted.small", "Requests to the tercet-canary tables are the cluster's own health probes. In a new cluster, they fail until those tables exist."),
     card({ flush: true }, m(DataTable, { label: "Slowest requests", rows: requests, columns: COLUMNS, pageSize: 25, empty: nothing })));
 }
 
 // This outlives the page, so that the list is the same after a look at one request.
-let applied = { minutes: "15", tableName: "", operation: "" };
+let applied = { minutes: "15", probes: "0", tableName: "", operation: "" };
 
 /** @type {Component} */
 const Requests = () => {
   const draft = { ...applied };
   const slowest = resource(() => view("requests", applied), { everyMs: POLL_MS });
   const apply = () => {
-    applied = { minutes: draft.minutes, tableName: draft.tableName.trim(), operation: draft.operation.trim() };
+    applied = { ...draft, tableName: draft.tableName.trim(), operation: draft.operation.trim() };
     slowest.reset();
   };
-  const choosePeriod = (/** @type {string} */ minutes) => {
-    draft.minutes = minutes;
-    apply();
-  };
+  /** @param {string} label @param {"minutes" | "probes"} key @param {typeof PERIODS} options */
+  const choice = (label, key, options) =>
+    segmented({ label, options, value: draft[key], onchange(value) { draft[key] = value; apply(); } });
   /** @param {string} label @param {"tableName" | "operation"} key @param {string} placeholder */
   const filter = (label, key, placeholder) =>
     textField({ label, value: draft[key], onchange: (value) => { draft[key] = value; }, attrs: { placeholder } });
@@ -62,10 +60,11 @@ const Requests = () => {
     view: () => page({
       title: "Requests",
       subtitle: "The slowest requests of each minute on each router. Keys and items are never recorded.",
-      actions: segmented({ label: "Period", hideLabel: true, value: draft.minutes, options: PERIODS, onchange: choosePeriod }),
+      actions: [choice("Source", "probes", SOURCES), choice("Period", "minutes", PERIODS)],
     },
     form(apply, m(".row.requests-filters",
       filter("Table", "tableName", "Exact name"), filter("Operation", "operation", "Such as PutItem"), button({ type: "submit" }, "Filter"))),
+    applied.probes === "1" && m("p.muted.small", "The cluster's own requests: the canaries' probes, the triggers' checkpoints and the console's permission checks."),
     loaded(slowest, listing)),
   };
 };
