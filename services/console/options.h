@@ -30,6 +30,10 @@
     X(STRING, https_ca, "", 0, 4096, "PEM file",                                                   \
       "CA certificate that signs the routers' certificates; if empty, the system's trust store "   \
       "is used")                                                                                   \
+    X(STRING, credentials, "", 0, 65536, "ID:SECRET,...",                                          \
+      "the routers' access keys, whose holders may view the cluster while no router responds")     \
+    X(STRING, credentials_file, "", 0, 4096, "file",                                               \
+      "file of the routers' access keys, one ID:SECRET per line; replaces --credentials")          \
     X(STRING, region, "us-east-1", 1, 64, "name", "AWS region in request signatures")              \
     X(ADDRS, storage, "127.0.0.1:8100", 1, DAEMON_ADDRS_MAX, "host:port,...",                      \
       "storage nodes through which the other storage nodes are discovered")                        \
@@ -37,7 +41,8 @@
       "list of the cluster's daemons, as written by `tercet init`; if empty, only the storage "    \
       "nodes are shown")                                                                           \
     X(BOOL, local, "false", 0, 0, "",                                                              \
-      "do not warn about services that have a single instance; `tercet local` sets this")          \
+      "do not warn about services that have a single instance, and assume the published access "   \
+      "key unless keys or --config are given; `tercet local` sets this")                           \
     X(STRING, assets, "", 0, 4096, "path",                                                         \
       "for front-end development: serve the pages from this directory instead of the built-in "    \
       "copies")

@@ -1,1 +1,1 @@
-tc_library(console_guard LINK http_server crypto core_json proto base)
+tc_library(console_guard LINK http_server crypto sigv4 core_json proto base)

@@ -5,11 +5,12 @@
 #include "core/json/json_node.h"
 #include "crypto/cipher.h"
 #include "crypto/secret.h"
-#include "http/sigv4/sigv4.h"
+#include "http/sigv4/key_list.h"
 #include "iam/sts/token.h"
 #include "origin.h"
 #include "proto/arena.h"
 
+#include <openssl/crypto.h>
 #include <stdio.h>
 
 #define COOKIE_PREFIX "tercet_session_"
@@ -124,6 +125,16 @@ bool session_of_request(const struct http_head *head, const struct crypto_ring *
         }
     }
     return false;
+}
+
+bool session_is_listed(const struct session *s, struct tc_slice keys) {
+    struct sigv4_credentials key;
+    bool is_listed = false;
+    tc_err err;
+    while ((err = sigv4_key_list_next(&keys, &key)) == TC_OK)
+        if (tc_slice_eq(key.key_id, tc_slice_str(s->key_id)) && key.secret.len == strlen(s->secret))
+            is_listed |= CRYPTO_memcmp(key.secret.data, s->secret, key.secret.len) == 0;
+    return is_listed && err == TC_ENOTFOUND;
 }
 
 void session_set_cookie(const struct http_head *head, struct tc_slice cookie, bool is_secure,

@@ -30,6 +30,9 @@ void session_encrypt(const struct session *s, const struct crypto_ring *ring,
 /* Return true if the request has both parts of a session that has not expired. */
 bool session_of_request(const struct http_head *head, const struct crypto_ring *ring,
                         uint64_t now_ms, struct tc_arena *arena, struct session *ret_session);
+/* Return true if `keys` is a valid list (http/sigv4/key_list.h) that has the session's key. The
+ * time taken does not depend on how much of a secret matches. */
+bool session_is_listed(const struct session *s, struct tc_slice keys);
 /* Append the Set-Cookie line for the response to `head`. An empty `cookie` deletes it. */
 void session_set_cookie(const struct http_head *head, struct tc_slice cookie, bool is_secure,
                         struct tc_buf *headers);

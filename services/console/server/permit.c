@@ -1,7 +1,12 @@
-/* Asks a router who the user is and what the user may view (router/access/access_console.c). */
+/* Asks a router who the user is and what the user may view (router/access/access_console.c).
+ *
+ * If no router responds, the console decides only what no policy can change: the root user may sign
+ * in and view the cluster. A table's policy can deny even the root user, and the console cannot
+ * tell whether a key from IAM has been revoked. */
 #include "server_private.h"
 
 #include "core/json/json_node.h"
+#include "iam/entity.h"
 #include "proto/arena.h"
 
 enum {
@@ -60,18 +65,47 @@ static struct permit parse_permit(unsigned status, struct tc_slice response,
                            .may_view_cluster = is_true(root, "MayViewCluster")};
 }
 
+/* The log takes the place of the routers' audit log. A rejected key id may be a misplaced secret.
+ */
+static struct permit decide_without_router(const struct question *q, bool is_root,
+                                           const char *problem, struct tc_arena *arena) {
+    const struct job *j = q->job;
+    struct daemon_log *log = j->server->config.daemon->log;
+    if (is_root) {
+        DAEMON_INFO(log,
+                    "accepted a root key without a router: operation=%s key_id=%s source_ip=%s",
+                    q->target, j->session.key_id, j->peer.address);
+        return (struct permit){.arn = IAM_ROOT_ARN};
+    }
+    DAEMON_WARN(log, "cannot verify a key without a router: operation=%s source_ip=%s", q->target,
+                j->peer.address);
+    struct tc_buf text = {0};
+    tc_buf_printf(
+        &text,
+        "No router can verify this key. To see the cluster's health, sign in with a key of "
+        "the root user that is in the console's --credentials-file. %s",
+        problem);
+    const char *message = proto_arena_text(arena, tc_buf_slice(&text));
+    tc_buf_deinit(&text);
+    return (struct permit){.failure = failure_unavailable(message)};
+}
+
 static const struct permit *ask_router(const struct question *q, struct tc_arena *arena) {
     struct tc_buf body = {0}, response = {0};
     json_begin(&body);
     if (q->table)
         json_add_text(&body, "TableName", q->table);
     json_close(&body, "}");
+    const bool is_root = !q->table && root_keys_include(&q->job->server->config, &q->job->session);
     const struct upstream_call call = {.request = {"dynamodb", q->target, tc_buf_slice(&body)},
                                        .is_check = true,
+                                       .is_optional = is_root,
                                        .response = &response};
     unsigned status = upstream_send(q->job, &call);
     struct permit *permit = tc_arena_alloc(arena, sizeof *permit);
     *permit = parse_permit(status, tc_buf_slice(&response), arena);
+    if (!q->table && (status == 0 || status >= 500))
+        *permit = decide_without_router(q, is_root, permit->failure.message, arena);
     tc_buf_deinit(&body);
     tc_buf_deinit(&response);
     return permit;

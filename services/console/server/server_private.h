@@ -104,7 +104,8 @@ void pool_submit(struct pool *p, struct job *j);
 /* upstream.c */
 struct upstream_call {
     struct client_request request;
-    bool is_check; /* quick and without effect, so it may be retried at another router */
+    bool is_check;    /* quick and without effect, so it may be retried at another router */
+    bool is_optional; /* a check that the console can decide itself, so it gives up sooner */
     bool is_explain;
     struct tc_buf *response;
 };
@@ -121,6 +122,10 @@ struct permit {
 const struct permit *permit_sign_in(struct job *j);
 /* `table` is a valid table name, or NULL for the cluster. */
 const struct permit *permit_view(struct job *j, const char *table);
+
+/* root_keys.c */
+/* Return true if the session has one of the keys in --credentials or --credentials-file. */
+bool root_keys_include(const struct server_config *config, const struct session *session);
 
 /* serve_session.c */
 void serve_sign_in(struct job *j);

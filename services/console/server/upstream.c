@@ -1,6 +1,7 @@
 /* Requests to the routers. All threads use the same router until it fails. */
 #include "server_private.h"
 
+#include "base/minmax.h"
 #include "env/posix/posix.h"
 
 #include <stdio.h>
@@ -8,6 +9,7 @@
 enum {
     FAILOVER_MS = 1000, /* for a connection or a check, while another attempt remains */
     LAST_ATTEMPT_MS = 6000,
+    OPTIONAL_ATTEMPTS_MAX = 3,
     REQUEST_MS = 25000,
     RESPONSE_BYTES_MAX = 64 << 20,
     URL_BYTES_MAX = 320,
@@ -92,7 +94,9 @@ unsigned upstream_send(struct job *j, const struct upstream_call *call) {
     struct attempt a = {0};
     bool may_retry = true;
     /* The first router gets a second, longer attempt, in case all of them are merely slow. */
-    for (size_t i = 0; i <= routers->count && may_retry; i++) {
+    const size_t attempt_count =
+        call->is_optional ? min_u64(routers->count, OPTIONAL_ATTEMPTS_MAX) : routers->count + 1;
+    for (size_t i = 0; i < attempt_count && may_retry; i++) {
         size_t index = (first + i) % routers->count;
         a = (struct attempt){.router = routers->items[index],
                              .patience_ms = i < routers->count ? FAILOVER_MS : LAST_ATTEMPT_MS};

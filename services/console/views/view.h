@@ -2,7 +2,7 @@
  *
  * To add one, define `tc_err view_NAME(struct view *v)` in this directory and add a row to list.h.
  * The function writes one document with cluster/emit/emit.h and returns TC_OK, or returns an error,
- * which discards its output. It is called only after a router has granted the row's permission.
+ * which discards its output. It is called only for a user who has the row's permission.
  *
  * Views run concurrently on worker threads and may block. Their output is cached by query string
  * and the `shows_` flags and is shared between users, so a view is not told who the caller is. */

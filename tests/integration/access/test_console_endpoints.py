@@ -310,6 +310,57 @@ def test_a_hung_router_is_skipped(cluster):
         assert Browser(port).sign_in().send("POST", "/api/dynamodb/ListTables", {}).status == 200
 
 
+@pytest.fixture
+def dead_router():
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        yield unused.getsockname()[1]
+
+
+def test_without_a_router_only_a_listed_key_views_the_cluster(cluster, iam, dead_router, tmp_path):
+    keys, user = tmp_path / "credentials", make_user(iam, "watcher", ["tercet:*"])
+    keys.write_text(f"other:other-secret\n{KEY}:{SECRET}\n# old:old-secret\n")
+    with running(cluster, "--credentials-file", keys, "--credentials", "replaced:replaced-secret", routers=[dead_router]) as port:
+        browser = Browser(port)
+        assert browser.status("/api/views/health") == 401
+        for key_id, secret in ((KEY, SECRET[:-1]), (KEY, SECRET + "x"), (KEY, SECRET.upper()), (KEY, "other-secret"), ("anyone", "anyone"),
+                               ("old", "old-secret"), ("replaced", "replaced-secret"), (user["AccessKeyId"], user["SecretAccessKey"])):
+            response = browser.try_sign_in({"AccessKeyId": key_id, "SecretAccessKey": secret})
+            assert (response.status, response.headers["Set-Cookie"]) == (503, None) and "key of the root user" in response.text
+        browser.sign_in()
+        assert [browser.status(path) for path in ("/api/session", "/api/views/health", TABLE_VIEW + TABLE)] == [200, 200, 503]
+        assert browser.send("POST", "/api/dynamodb/Scan", {"TableName": TABLE}).status == 503
+        for text in ("other:other-secret", f"{KEY}:{SECRET}\nmalformed", ""):
+            keys.write_text(text)
+            assert browser.status("/api/session") == 503
+        keys.unlink()
+        wait_for("the view to be withdrawn", 10, lambda: browser.status("/api/views/health") == 503)
+
+
+@pytest.mark.parametrize("options, status", [("", 503), ("--local", 200), ("--local --credentials=own:secret", 503), ("--local --config=/dev/null", 503)])
+def test_only_a_plain_local_cluster_assumes_the_published_key(cluster, dead_router, options, status):
+    with running(cluster, *options.split(), routers=[dead_router]) as port:
+        assert Browser(port).try_sign_in().status == status
+
+
+def test_a_router_overrules_the_keys_of_the_console(cluster, dead_router):
+    with running(cluster, "--credentials", "stale:stale-secret", routers=[dead_router, cluster.port]) as port:
+        assert Browser(port).try_sign_in({"AccessKeyId": "stale", "SecretAccessKey": "stale-secret"}).status == 401
+
+
+def test_probes_do_not_displace_the_requests_of_applications(cluster, port, db):
+    def tables(query):
+        return {request["table"] for request in json.loads(browser.send("GET", f"/api/views/requests?{query}").text)["requests"]}
+    browser, probed = Browser(port).sign_in(), make_table(db, "tercet-canary-slow")
+    quiet = cluster.client(1)  # no other test uses this router
+    for _ in range(40):  # more than a router keeps of two minutes
+        quiet.put_item(TableName=probed, Item=ITEM)
+    quiet.describe_endpoints()
+    assert tables("operation=DescribeEndpoints") == {""}
+    assert not any(table.startswith("tercet-canary-") for table in tables("")) and not tables("operation=SignIn")
+    assert any(table.startswith("tercet-canary-") for table in tables("probes=1")) and not tables("probes=1&operation=DescribeEndpoints")
+
+
 def test_a_change_is_retried_only_if_it_was_not_sent(cluster, tmp_path):
     def drop_request():
         with broken.accept()[0] as connection:

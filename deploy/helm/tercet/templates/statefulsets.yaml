@@ -4,6 +4,7 @@
 {{- $context := dict "root" $ "component" $component "zone" $set.zone "values" $values }}
 {{- $usesS3 := has $component (list "archiver" "scrubber" "backup" "streams") }}
 {{- $usesKeys := has $component (list "router" "trigger") }}
+{{- $mountsKeys := or $usesKeys (eq $component "console") }}
 {{- $usesRootKey := and $.Values.encryption.rootKey (or $usesS3 $usesKeys (eq $component "storage")) }}
 {{- $mountsRootKey := and $usesRootKey $.Values.encryption.secretName }}
 {{- $mountsS3 := and $usesS3 $.Values.s3.secretName }}
@@ -64,6 +65,9 @@ spec:
               valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-access-key}}
             - name: TERCET_SECRET_KEY
               valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-secret-key}}
+            {{- else if eq $component "console" }}
+            # A variable, because earlier images would reject the flag.
+            - {name: TERCET_CREDENTIALS_FILE, value: /credentials/credentials}
             {{- else if eq $component "router" }}
             - name: CANARY_ID
               valueFrom: {secretKeyRef: {name: {{ quote $.Values.credentials.secretName }}, key: canary-access-key}}
@@ -118,7 +122,7 @@ spec:
             {{- if $mountsRootKey }}
             - {name: keys, mountPath: /keys, readOnly: true}
             {{- end }}
-            {{- if $usesKeys }}
+            {{- if $mountsKeys }}
             - {name: credentials, mountPath: /credentials, readOnly: true}
             {{- end }}
             {{- if eq $component "router" }}
@@ -139,7 +143,7 @@ spec:
         - name: keys
           secret: {secretName: {{ quote $.Values.encryption.secretName }}, defaultMode: 0440}
         {{- end }}
-        {{- if $usesKeys }}
+        {{- if $mountsKeys }}
         - name: credentials
           secret:
             secretName: {{ quote $.Values.credentials.secretName }}
