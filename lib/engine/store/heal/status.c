@@ -79,6 +79,7 @@ void store_heal_counts(const struct store *s, struct store_heal_counts *ret) {
             continue;
         store__heal_progress(r, &reply);
         ret->running += reply.state != TERCET__PB__CHANGE_STATE__CHANGE_NONE;
-        ret->short_groups += r->heal.live_logs < STORE_DURABLE_LOGS;
+        /* The count is 0 until the first tick of a new leader. */
+        ret->short_groups += r->heal.live_logs > 0 && r->heal.live_logs < STORE_DURABLE_LOGS;
     }
 }

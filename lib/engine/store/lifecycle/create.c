@@ -72,6 +72,7 @@ static void begin_creation(struct replica *r, struct replica *parent) {
     struct creation *c = malloc(sizeof *c);
     TC_ASSERT(c != NULL);
     *c = (struct creation){.r = r, .parent = parent, .fs = s->env.fs};
+    r->report.had_leader = true; /* a first election gets as much time as any other */
     store__replica_tree_path(s, r->group_id, c->tree_path, sizeof c->tree_path);
     c->tree_opts = store__replica_tree_opts(r, /* create= */ r->state == REPLICA_OK);
     c->tree_opts.pool = NULL;

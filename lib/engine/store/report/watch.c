@@ -28,7 +28,7 @@ static bool misses_leader(const struct replica *r, uint64_t now_ns) {
            !paxos_knows_leader(r->paxos, now_ns);
 }
 
-/* A replica that has had no leader since the process started is counted immediately, but
+/* A replica that was loaded at the start and has had no leader since is counted immediately, but
  * reported as an event only after the usual delay. */
 static void watch_leader(struct replica *r, uint64_t now_ns, struct store_watch *w) {
     uint64_t after_ns = r->store->options.lease_ms * STORE_MS_NS * LEADERLESS_LEASES;

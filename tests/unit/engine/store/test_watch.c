@@ -118,6 +118,22 @@ static void an_election_is_not_a_lost_quorum(void **state) {
     assert_int_equal(taken, 1);
 }
 
+static void a_new_group_is_no_problem(void **state) {
+    struct cluster *c = *state;
+    cluster_create_group(c);
+    for (int ms = 0; ms < 2000; ms++) {
+        for (int n = 0; n < NODES; n++) {
+            struct store_heal_counts counts;
+            store_heal_counts(c->nodes[n].store, &counts);
+            store_watch(c->nodes[n].store, &watches[n]);
+            assert_int_equal(counts.short_groups, 0);
+            assert_int_equal(watches[n].leaderless, 0);
+        }
+        cluster_run(c, 1);
+    }
+    assert_int_not_equal(cluster_leader(c), -1);
+}
+
 static void expect_members(struct cluster *c, int leader, bool are_reachable) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(c, leader);
     const Tercet__Pb__ReplicaInfo *r = info->replicas[0];
@@ -149,6 +165,7 @@ int watch_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_surviving_store_reports_a_lost_quorum, setup, teardown),
         cmocka_unit_test_setup_teardown(an_election_is_not_a_lost_quorum, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_new_group_is_no_problem, setup, teardown),
         cmocka_unit_test_setup_teardown(members_are_reachable_between_rare_heartbeats,
                                         setup_long_lease, teardown),
     };
