@@ -221,7 +221,9 @@ const struct command local_command = {
     .description =
         "Run a three-zone cluster on this machine, with each daemon in its own process.\n"
         "\n"
-        "  up\tStart every daemon that is not running, and wait until the cluster is ready.\n"
+        "  up\tStart every daemon that is not running, and wait until all are ready, so that every "
+        "operation works. If the routers are ready but another daemon is not after 20 seconds, "
+        "print a warning and leave the cluster running.\n"
         "  down\tStop all daemons gracefully. The data is kept.\n"
         "  ps\tList each daemon with its node name, zone, process id, ports and state.\n"
         "  start NODE\tStart one daemon, such as storage-b.\n"

@@ -8,17 +8,12 @@
 #include "local_lock.h"
 #include "local_regions.h"
 #include "local_root_key.h"
+#include "local_wait.h"
 #include "process.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-enum {
-    READY_TIMEOUT_MS = 300000, /* thousands of tables can load slowly on a busy machine */
-    READY_CHECK_MS = 5000,
-    OPTIONAL_TIMEOUT_MS = 30000,
-};
 
 static bool ports_free(const struct layout *l) {
     for (size_t i = 0; i < l->count; i++) {
@@ -115,71 +110,6 @@ int local_start(const struct layout *l, const struct layout_daemon *daemons, siz
     return process_run_in_session(start_several, &s);
 }
 
-/* Return a necessary daemon that is not running, or NULL. */
-static const struct layout_daemon *find_exited(const struct layout *l) {
-    for (size_t i = 0; i < l->count; i++)
-        if (process_find(l, &l->daemons[i]) == 0 && !layout_is(&l->daemons[i], DAEMON_CONSOLE))
-            return &l->daemons[i];
-    return NULL;
-}
-
-/* A client's first request may enable a stream, so tercet-streams must be listening. Its failure
- * does not hold up the cluster, which serves everything else without it. The same holds for a
- * storage node, which a ready router does not need if it was just added. */
-static bool is_starting(const struct layout *l, const struct layout_daemon *d) {
-    if (layout_is(d, DAEMON_STORAGE))
-        return !process_port_taken(d->admin_port) && process_find(l, d) != 0;
-    if (layout_is(d, DAEMON_STREAMS))
-        return !process_port_taken(d->rpc_port) && process_find(l, d) != 0;
-    return layout_is(d, DAEMON_ROUTER) && !process_http_ok(d->admin_port, "/readyz");
-}
-
-/* Only a warning, because the cluster serves its clients without this daemon. */
-static void wait_for_optional(const struct layout *l, const char *node) {
-    const struct layout_daemon *d = layout_find(l, node);
-    uint64_t until_ms = posix_mono_ms() + OPTIONAL_TIMEOUT_MS;
-    char reason[PROCESS_REASON_BYTES];
-    if (d == NULL || local_is_left_out(l, d))
-        return;
-    while (!local_foreground_is_stopping() && !process_ready(d->admin_port, reason)) {
-        if (process_find(l, d) == 0 || posix_mono_ms() > until_ms) {
-            fprintf(stderr, "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n",
-                    d->node, reason, l->data, d->node);
-            return;
-        }
-        posix_sleep_ms(20);
-    }
-}
-
-static bool wait_ready(const struct layout *l) {
-    uint64_t began_ms = posix_mono_ms(), check_ms = began_ms + READY_CHECK_MS;
-    for (size_t i = 0; i < l->count && !local_foreground_is_stopping();) {
-        const struct layout_daemon *d = &l->daemons[i];
-        if (!is_starting(l, d)) {
-            i++;
-            continue;
-        }
-        uint64_t now_ms = posix_mono_ms();
-        const struct layout_daemon *lost = now_ms > check_ms ? find_exited(l) : NULL;
-        if (lost || now_ms > began_ms + READY_TIMEOUT_MS) {
-            const char *node = lost ? lost->node : d->node;
-            fprintf(stderr, "tercet local: %s %s; see %s/log/%s.log\n", node,
-                    lost ? "has exited" : "is not ready", l->data, node);
-            return false;
-        }
-        if (now_ms > check_ms) {
-            check_ms = now_ms + READY_CHECK_MS;
-            fprintf(stderr, "tercet local: %s is %s (%llu s so far)\n", d->node,
-                    layout_is(d, DAEMON_ROUTER) ? "waiting for its storage nodes" : "starting",
-                    (unsigned long long)(now_ms - began_ms) / 1000);
-        }
-        posix_sleep_ms(20);
-    }
-    wait_for_optional(l, "replicator-a");
-    wait_for_optional(l, "console-a");
-    return true;
-}
-
 static void print_greeting(const struct local_clusters *all, uint64_t took_ms) {
     const struct layout *l = &all->at[0];
     const char *region = l->regions.count > 0 ? l->regions.names[l->region] : "us-east-1";
@@ -272,7 +202,7 @@ int local_up(const struct local_clusters *all, const struct local_options *o) {
     uint64_t started_ms = posix_mono_ms();
     if ((o->fresh && !for_each(all, local_delete_cluster)) || !for_each(all, prepare_start) ||
         (o->foreground && !for_each(all, local_mark_foreground)) || !for_each(all, start_daemons) ||
-        !for_each(all, wait_ready))
+        !for_each(all, local_wait_ready))
         return 1;
     /* A plain restart must not undo `tercet region remove`. */
     if (all->count > 1 && (o->regions || o->fresh) && !local_foreground_is_stopping() &&

@@ -44,6 +44,7 @@ int main(int argc, char **argv) {
         .metrics_values = &a.metrics,
         .shared_metrics = daemon_rpc_metrics_table(),
         .shared_metrics_values = &a.rpc.metrics,
+        .ready = shell_round_ready,
         .status = shell_round_status,
         .user = &a,
     };

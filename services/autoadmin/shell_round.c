@@ -109,6 +109,11 @@ static void set_heal_metrics(struct autoadmin *a) {
     daemon_metric_set(a->metrics.directory_refused, a->directory.refused_count);
 }
 
+static bool is_standby(const struct autoadmin *a) {
+    return model_get(&a->observer.model, MODEL_LEASE, TC_SLICE_LIT("autoadmin")) &&
+           !is_named_in_lease(a);
+}
+
 static void publish_status(struct autoadmin *a) {
     uint32_t tables = (uint32_t)a->observer.model.records[MODEL_TABLE].count;
     daemon_metric_set(a->metrics.halted, a->plan.halted != NULL);
@@ -120,6 +125,7 @@ static void publish_status(struct autoadmin *a) {
     a->seen.tables = tables;
     a->seen.orders = a->order_count;
     a->seen.holder = a->holder;
+    a->seen.has_started |= a->directory.pushed_version != 0 || is_standby(a);
     pthread_mutex_unlock(&a->lock);
 }
 
@@ -378,6 +384,19 @@ uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_
     uint64_t end_ns = daemon_now_ns(), wait_ms = pause_ms(a, now_ns);
     uint64_t due_ns = a->busy ? end_ns + wait_ms * 1000000u : period_next_ns(end_ns, wait_ms);
     return max_u64(due_ns, end_ns + polled / POLLS_PER_MS * 1000000u);
+}
+
+/* A new cluster has no transactions, streams or IAM before its first directory. A later outage of
+ * the system group is not this daemon's fault, so it stays ready. */
+bool shell_round_ready(void *user, struct tc_buf *ret_why) {
+    struct autoadmin *a = user;
+    pthread_mutex_lock(&a->lock);
+    const bool has_started = a->seen.has_started;
+    const char *halted = a->seen.plan.halted;
+    pthread_mutex_unlock(&a->lock);
+    if (!has_started)
+        tc_buf_append_str(ret_why, halted ? halted : "the node directory is not published yet");
+    return has_started;
 }
 
 void shell_round_status(void *user, struct tc_buf *ret_json) {

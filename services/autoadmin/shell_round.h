@@ -64,6 +64,8 @@ struct autoadmin {
         uint32_t tables;
         uint32_t orders; /* splits and merges in progress */
         bool holder;
+        bool
+            has_started; /* it has published the node directory, or found another active instance */
     } seen;
     bool holder;
 };
@@ -73,7 +75,8 @@ void shell_round_init(struct autoadmin *a);
 void shell_round_deinit(struct autoadmin *a);
 /* The worker's run function; `user` is the struct autoadmin. */
 uint64_t shell_round_run(void *user, void **entries, size_t count, uint64_t now_ns);
-/* The daemon's status callback, which runs on the admin thread. */
+/* The daemon's readiness and status callbacks, which run on other threads. */
+bool shell_round_ready(void *user, struct tc_buf *ret_why);
 void shell_round_status(void *user, struct tc_buf *ret_json);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "base/map_free.h"
 #include "base/minmax.h"
+#include "core/cluster/format_levels.h"
 #include "env/posix/millis.h"
 
 #include <stdio.h>
@@ -113,15 +114,29 @@ static void run_checker(void *user) {
     pthread_mutex_unlock(&s->lock);
 }
 
-/* The archive of a new cluster is still empty, which matters only once there are streams. */
+/* Return true for an upgraded cluster that cannot have streams yet. Its archive may have no
+ * identity. A new cluster records its format level just before its first directory. */
+static bool predates_streams(struct stream_task *t) {
+    struct system_record directory, level;
+    return catalog_io_get(&t->catalog, SYSTEM_KIND_DIRECTORY, "nodes", &t->arena, &directory) ==
+               TC_OK &&
+           directory.version != 0 &&
+           catalog_io_get(&t->catalog, SYSTEM_KIND_LEVEL, "formats", &t->arena, &level) == TC_OK &&
+           level.version < FORMAT_LEVEL_STREAMS;
+}
+
+/* A stream cannot be enabled while the archive is empty, so the daemon is not ready then. */
 static tc_err discover(struct shell *s, struct stream_task *t) {
     TC_TRY(stream_discover(t));
     shell_drop_bundles(s);
     tc_err err = shell_check_archive(t);
     if (stream_service_stats(s->service, posix_mono_ms()).streams > 0)
         return err;
-    catalog_shared_disconnect(&s->cluster.catalog);
-    return err == TC_ENOTFOUND ? TC_OK : err;
+    if (err == TC_ENOTFOUND && predates_streams(t))
+        err = TC_OK;
+    if (err == TC_OK) /* otherwise the next attempt follows soon */
+        catalog_shared_disconnect(&s->cluster.catalog);
+    return err;
 }
 
 static void run_discovery(void *user) {

@@ -2,6 +2,7 @@
 #include "engine/store/archive/archive.h"
 #include "engine/store/archive/idle.h"
 #include "engine/store/archive/restore.h"
+#include "engine/store/cluster/directory.h"
 #include "engine/store/global/row.h"
 #include "engine/store/global/sweep.h"
 #include "engine/store/global/tail.h"
@@ -30,6 +31,7 @@
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
+#include "engine/system/system.h"
 
 static void on_tree_invalidated(struct replica *r) {
     store__presplit_drop(r);
@@ -154,10 +156,20 @@ static void on_descriptor_saved(struct replica *r) {
     }
 }
 
+/* The first entries that carry the cluster's id claim the archive, and streams wait for that. */
+static void on_directory_saved(struct store *s) {
+    struct replica *system = store__find(s, SYSTEM_GID);
+    if (system && system->paxos && system->status.archived == 0 &&
+        store__directory_cluster_id(s) != 0)
+        store__archive_hurry(system, system->group.committed);
+}
+
 static void on_file_saved(struct store *s, uint64_t group_id, tc_err err) {
     struct replica *r = store__find(s, group_id);
     if (r && err == TC_OK)
         on_descriptor_saved(r);
+    if (group_id == 0 && err == TC_OK)
+        on_directory_saved(s);
     store__control_resume(s, group_id, err);
 }
 
