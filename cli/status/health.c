@@ -16,6 +16,8 @@ enum {
     RETRY_MS = 200,
 };
 
+static struct { const char *show; } options;
+
 struct tally {
     size_t checked, unready;
     uint64_t grace_until_ms;
@@ -63,10 +65,27 @@ static struct tally check_machine(void) {
     return t;
 }
 
+static int show_page(const struct command_call *call, uint16_t port) {
+    const bool is_status = strcmp(options.show, "status") == 0;
+    if (!is_status && strcmp(options.show, "metrics") != 0)
+        return command_usage_error(call, "--show takes status or metrics");
+    struct tc_buf page = {0};
+    const bool ok = process_http_get(port, is_status ? "/status" : "/metrics", &page);
+    if (ok)
+        puts((const char *)page.data);
+    else
+        fprintf(stderr, "tercet health: no daemon responds at port %u; give its ADMIN_PORT\n",
+                port);
+    tc_buf_deinit(&page);
+    return ok ? 0 : 1;
+}
+
 static int run_health(const struct command_call *call) {
     unsigned long port = call->arg_count == 1 ? strtoul(call->args[0], NULL, 10) : CONTAINER_PORT;
     if (port == 0 || port > 65535)
         return command_usage_error(call, "ADMIN_PORT must be a number from 1 to 65535");
+    if (options.show)
+        return show_page(call, (uint16_t)port);
     if (call->arg_count == 0 && !process_port_taken(CONTAINER_PORT)) {
         struct tally t = check_machine();
         if (t.checked > 0)
@@ -78,10 +97,17 @@ static int run_health(const struct command_call *call) {
     return ready ? 0 : 1;
 }
 
+static const struct command_option health_option_table[] = {
+    {"--show", .value = "PAGE", .text = &options.show,
+     .help = "Print the daemon's page `status` or `metrics` instead, up to 4 MB. The image has no "
+             "other HTTP client."},
+    {0},
+};
+
 const struct command health_command = {
     .name = "health",
     .summary = "Check whether the daemons on this machine are ready.",
-    .usage = "health [ADMIN_PORT]",
+    .usage = "health [ADMIN_PORT] [--show PAGE]",
     .description =
         "Check whether the daemon with this admin port is ready, and print the reason if it is "
         "not. This command suits container health checks; `tercet status` checks the whole "
@@ -93,6 +119,7 @@ const struct command health_command = {
         "leaders.",
     .exit_status = "  0\tReady.\n"
                    "  1\tNot ready.",
+    .options = health_option_table,
     .args_max = 1,
     .run = run_health,
 };
