@@ -126,8 +126,9 @@ static void add_scrubs(struct rows *r, const struct groups *groups,
 static void report_scrubber_failure(const char *addr, tc_err err) {
     fprintf(stderr,
             "tercet: cannot get the archive sizes from the scrubber%s%s: %s. Check that it is "
-            "running (`tercet local ps`), or give its address with --scrubber HOST:PORT\n",
-            addr[0] ? " at " : "", addr, tc_err_text(err));
+            "running (`%s`), or give its address with --scrubber HOST:PORT\n",
+            addr[0] ? " at " : "", addr, tc_err_text(err),
+            deployment_tercet(connect_deployment(), "status").text);
 }
 
 /* Each scrubber has the results of its own groups. Protobuf merges concatenated messages. */
@@ -206,10 +207,8 @@ static int report_archive(struct view *v, bool json) {
     if (err != TC_OK)
         fprintf(stderr, "tercet: failed to read the list of backups: %s\n", tc_err_text(err));
     if (damaged > 0)
-        fprintf(stderr,
-                "tercet: %zu backups or recovery windows cannot be restored; see "
-                "docs/runbooks/damaged-backup.md\n",
-                damaged);
+        fprintf(stderr, "tercet: %zu backups or recovery windows cannot be restored; see %s\n",
+                damaged, connect_page("docs/runbooks/damaged-backup.md").text);
     return err != TC_OK || damaged > 0;
 }
 
@@ -240,6 +239,9 @@ static int run_archive(const struct command_call *call) {
         return command_usage_error(call, "unexpected argument '%s'", call->args[0]);
     if (!command_check_form(call, copies ? COMMAND_SECOND_FORM : COMMAND_FIRST_FORM))
         return COMMAND_EXIT_USAGE;
+    if ((options.delete_backup || options.accept_backup) &&
+        !connect_check_target(&connect_options, NULL))
+        return 1;
     if (!copies)
         return connect_and_run(call, COMMAND_READS_CLUSTER, run_on_cluster);
     if (call->arg_count != 3)

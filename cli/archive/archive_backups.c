@@ -1,5 +1,6 @@
 #include "archive_backups.h"
 
+#include "cli/common/connect.h"
 #include "cluster/emit/emit.h"
 #include "env/posix/millis.h"
 #include "proto/bytes.h"
@@ -236,9 +237,8 @@ static tc_err check_plan(struct records *records, const char *id) {
                 id);
         err = TC_EUNAVAILABLE;
     } else if (b->damage[0]) {
-        fprintf(stderr,
-                "tercet: backup %s cannot be restored: %s; see docs/runbooks/damaged-backup.md\n",
-                id, b->damage);
+        fprintf(stderr, "tercet: backup %s cannot be restored: %s; see %s\n", id, b->damage,
+                connect_page("docs/runbooks/damaged-backup.md").text);
         err = TC_ECORRUPT;
     } else if (b->plan[0] == 0) {
         err = TC_EPENDING;

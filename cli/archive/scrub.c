@@ -1,5 +1,6 @@
 /* `tercet scrub`: compare the replicas of every group with each other and with the archive. */
 #include "cli/commands.h"
+#include "cli/common/connect.h"
 #include "cluster/admin/cluster.h"
 #include "cluster/emit/emit.h"
 #include "proto/bytes.h"
@@ -117,7 +118,7 @@ static bool print_restore(const Tercet__Pb__ScrubRestore *r, bool json) {
     else
         fprintf(out, "    %-10s %-8s %s\n", "restore", state_name(r->state), r->why);
     if (r->state == TERCET__PB__SCRUB_STATE__SCRUB_DAMAGED)
-        fprintf(out, "        see docs/runbooks/damaged-backup.md\n");
+        fprintf(out, "        see %s\n", connect_page("docs/runbooks/damaged-backup.md").text);
     return clean;
 }
 
@@ -126,9 +127,8 @@ static bool print_archive_failure(const Tercet__Pb__ScrubGroup *g) {
     if (g->archive == NULL || g->archive->problem[0] == 0)
         return true;
     fprintf(stderr,
-            "tercet: failed to snapshot or trim the archive of group %" PRIu64
-            ": %s. See docs/runbooks/scrub-behind.md\n",
-            g->group_id, g->archive->problem);
+            "tercet: failed to snapshot or trim the archive of group %" PRIu64 ": %s. See %s\n",
+            g->group_id, g->archive->problem, connect_page("docs/runbooks/scrub-behind.md").text);
     return false;
 }
 
@@ -204,8 +204,8 @@ static size_t report_missing(struct cluster *c) {
         if (twice)
             fprintf(stderr,
                     "tercet: group %" PRIu64 " has no replica on any storage node that responds; "
-                    "see `tercet recover` and docs/runbooks/lost-quorum.md\n",
-                    second[i]);
+                    "see `tercet recover` and %s\n",
+                    second[i], connect_page("docs/runbooks/lost-quorum.md").text);
         reported += twice;
     }
     free(first);
@@ -236,8 +236,9 @@ static int run_scrub(const struct command_call *call) {
     } else {
         fprintf(stderr,
                 "tercet: the request to the scrubber at %s failed: %s. Check that it is running "
-                "(`tercet local ps`), or give its address with --scrubber HOST:PORT\n",
-                c->scrubber, tc_err_text(err == TC_OK ? TC_ECORRUPT : err));
+                "(`%s`), or give its address with --scrubber HOST:PORT\n",
+                c->scrubber, tc_err_text(err == TC_OK ? TC_ECORRUPT : err),
+                deployment_tercet(connect_deployment(), "status").text);
     }
     tc_buf_deinit(&response);
     return code;

@@ -73,14 +73,16 @@ static size_t count_groups(const Tercet__Pb__ScrubRunReply *r, Tercet__Pb__Scrub
     return groups;
 }
 
-void scrub_advice(const Tercet__Pb__ScrubRunReply *r, struct tc_buf *out) {
+void scrub_advice(const Tercet__Pb__ScrubRunReply *r, const struct deployment *d,
+                  struct tc_buf *out) {
     const char *why = "";
     size_t groups = count_groups(r, DAMAGED, REPLICAS, &why);
     if (groups > 0)
         tc_buf_printf(out,
-                      "tercet: found damage in %zu of %zu groups; docs/runbooks/damaged-page.md "
+                      "tercet: found damage in %zu of %zu groups; %s "
                       "explains what is repaired automatically\n",
-                      groups, r->n_groups);
+                      groups, r->n_groups,
+                      deployment_page(d, "docs/runbooks/damaged-page.md").text);
     groups = count_groups(r, DAMAGED, ARCHIVE, &why);
     if (groups > 0)
         tc_buf_printf(out,
@@ -92,8 +94,9 @@ void scrub_advice(const Tercet__Pb__ScrubRunReply *r, struct tc_buf *out) {
         tc_buf_printf(out,
                       "tercet: %zu of %zu groups were not compared with the archive (%s). Check "
                       "that the archivers are running and can reach the object store "
-                      "(docs/runbooks/archive-down.md), then scrub again\n",
-                      groups, r->n_groups, why);
+                      "(%s), then scrub again\n",
+                      groups, r->n_groups, why,
+                      deployment_page(d, "docs/runbooks/archive-down.md").text);
     groups = count_groups(r, NOT_RUN, REPLICAS, &why);
     if (groups > 0)
         tc_buf_printf(out,
@@ -103,10 +106,9 @@ void scrub_advice(const Tercet__Pb__ScrubRunReply *r, struct tc_buf *out) {
                       groups, r->n_groups, why);
     groups = count_groups(r, DAMAGED, REGIONS, &why);
     if (groups > 0)
-        tc_buf_printf(out,
-                      "tercet: %zu of %zu groups differ from another region; follow "
-                      "docs/runbooks/regions-differ.md\n",
-                      groups, r->n_groups);
+        tc_buf_printf(out, "tercet: %zu of %zu groups differ from another region; follow %s\n",
+                      groups, r->n_groups,
+                      deployment_page(d, "docs/runbooks/regions-differ.md").text);
     groups = count_groups(r, NOT_RUN, REGIONS, &why);
     if (groups > 0)
         tc_buf_printf(out,

@@ -1,5 +1,6 @@
 #include "scrub_wait.h"
 
+#include "cli/common/connect.h"
 #include "proto/methods.h"
 #include "rpc/target.h"
 
@@ -92,7 +93,7 @@ tc_err scrub_wait(const struct cluster *c, uint64_t group_id, struct tc_buf *ret
 
 void scrub_advise(const Tercet__Pb__ScrubRunReply *r) {
     struct tc_buf out = {0};
-    scrub_advice(r, &out);
+    scrub_advice(r, connect_deployment(), &out);
     fprintf(stderr, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&out)));
     tc_buf_deinit(&out);
 }

@@ -3,6 +3,7 @@
 #define TC_CLI_ARCHIVE_SCRUB_WAIT_H
 
 #include "cluster/admin/cluster.h"
+#include "cluster/status/deployment.h"
 #include "proto/scrubber.pb-c.h"
 
 /* Scrub one group, or all groups if `group_id` is 0, and append the encoded response.
@@ -23,6 +24,7 @@ struct scrub_reporter {
 void scrub_report(struct scrub_reporter *t, const Tercet__Pb__ScrubProgressReply *p,
                   uint64_t now_ms, struct tc_buf *out);
 /* Append the lines that scrub_advise prints. */
-void scrub_advice(const Tercet__Pb__ScrubRunReply *r, struct tc_buf *out);
+void scrub_advice(const Tercet__Pb__ScrubRunReply *r, const struct deployment *d,
+                  struct tc_buf *out);
 
 #endif

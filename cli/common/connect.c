@@ -1,5 +1,7 @@
 #include "connect.h"
 
+#include "cli/local/local.h"
+#include "cli/local/local_lock.h"
 #include "cli/local/process.h"
 #include "daemon/listen.h"
 #include "daemon/process/file_limit.h"
@@ -21,8 +23,9 @@ const struct command_option connect_option_table[] = {
     {"--region", .value = "NAME", .text = &connect_options.region, .form = COMMAND_BOTH_FORMS,
      .help = "Use this region of `tercet local up --regions`. Default: the first one."},
     {"--config", .value = "FILE", .text = &connect_options.config,
-     .help = "Use the cluster in this configuration file. Default, if there is no local "
-             "cluster: " CLUSTER_MACHINE_CONFIG "."},
+     .help = "Use the cluster in this configuration file. Default, if no local cluster is "
+             "running: " CLUSTER_MACHINE_CONFIG ". If there is also a stopped one, a command that "
+             "changes the cluster needs --config or --data."},
     {"--storage", .value = "LIST", .text = &connect_options.storage,
      .help = "Connect to these storage nodes (HOST:PORT,...). The other nodes are discovered "
              "through them."},
@@ -90,7 +93,9 @@ static bool router_accepts_public_secret(uint16_t admin_port) {
     return open;
 }
 
-bool connect_find_local(struct layout *ret_layout) {
+/* Find the user's local cluster or, on a machine without a configuration file, that of the service.
+ */
+static bool load_default(struct layout *ret_layout) {
     layout_default_directory(ret_layout->data);
     if (layout_load(ret_layout) == TC_OK)
         return true;
@@ -99,6 +104,65 @@ bool connect_find_local(struct layout *ret_layout) {
         return true;
     *ret_layout = (struct layout){0};
     layout_default_directory(ret_layout->data);
+    return false;
+}
+
+static bool is_named_by_environment(void) {
+    const char *directory = getenv("TERCET_LOCAL_DIR");
+    return directory && directory[0];
+}
+
+static bool is_stopped(const struct layout *local) {
+    struct layout l = *local; /* daemons are recognized by their resolved directory */
+    return local_resolve(local->data, l.data) && local_count_running(&l) == 0;
+}
+
+/* A local cluster that was tried once and stopped must not hide the machine's own. */
+static bool gives_way(const struct layout *l) {
+    return !is_named_by_environment() && access(CLUSTER_MACHINE_CONFIG, R_OK) == 0 && is_stopped(l);
+}
+
+/* Say which cluster is used if there may be two. Other users cannot even list /etc/tercet. */
+static void report_choice(const struct layout *l, bool is_local) {
+    if (!is_local)
+        fprintf(stderr,
+                "tercet: using " CLUSTER_MACHINE_CONFIG
+                ", because the local cluster in %s is stopped\n",
+                l->data);
+    else if (access(CLUSTER_MACHINE_CONFIG, R_OK) == 0)
+        fprintf(stderr,
+                "tercet: using the local cluster in %s; for this machine's other cluster, add "
+                "--config " CLUSTER_MACHINE_CONFIG "\n",
+                l->data);
+    else if (errno == EACCES && is_stopped(l))
+        fprintf(stderr,
+                "tercet: using the stopped local cluster in %s; if you mean a cluster "
+                "in " CLUSTER_MACHINE_CONFIG ", run the command as root\n",
+                l->data);
+}
+
+bool connect_find_local(struct layout *ret_layout) {
+    struct layout l = {0};
+    if (!load_default(&l))
+        return false;
+    const bool is_local = !gives_way(&l);
+    if (!is_named_by_environment())
+        report_choice(&l, is_local);
+    if (is_local)
+        *ret_layout = l;
+    return is_local;
+}
+
+bool connect_check_target(const struct cluster_options *o, const char *machine_options) {
+    struct layout l = {0};
+    if (o->data || o->config || o->storage || o->scrubber || !load_default(&l) || !gives_way(&l))
+        return true;
+    fprintf(stderr,
+            "tercet: nothing was changed, because this machine has two clusters. Name one:\n"
+            "  the cluster in " CLUSTER_MACHINE_CONFIG ":  %s\n"
+            "  the stopped local cluster:               --data '%s'\n"
+            "If you no longer need the local cluster, delete its directory.\n",
+            machine_options ? machine_options : "--config " CLUSTER_MACHINE_CONFIG, l.data);
     return false;
 }
 
@@ -118,7 +182,7 @@ static void report_no_cluster(const char *directory, bool was_named) {
 static bool load_local(const char *data, struct layout *l) {
     if (data)
         snprintf(l->data, sizeof l->data, "%s", data);
-    bool found = data ? layout_load(l) == TC_OK : connect_find_local(l);
+    bool found = data ? layout_load(l) == TC_OK : load_default(l);
     if (!found)
         report_no_cluster(l->data, data != NULL);
     return found;
@@ -197,6 +261,10 @@ const struct deployment *connect_deployment(void) {
     return &deployment;
 }
 
+struct deployment_text connect_page(const char *page) {
+    return deployment_page(connect_deployment(), page);
+}
+
 static void exit_as_rejected(struct cluster *c, const char *addr) {
     fprintf(stderr,
             "tercet: %s rejected the request, so nothing was done. Either that node does not "
@@ -214,6 +282,8 @@ bool connect_cluster(struct cluster *c, struct cluster_options options,
     *c = (struct cluster){.scrubber = c->scrubbers[0], .on_rejected = exit_as_rejected};
     if (options.tls.server_name == NULL)
         options.tls.server_name = getenv("TERCET_TLS_SERVER_NAME");
+    if (access == COMMAND_CHANGES_CLUSTER && !connect_check_target(&options, NULL))
+        return false;
     if (!find_nodes(c, &options, &needs_discovery))
         return false;
     c->name = options.name ? options.name : "local";

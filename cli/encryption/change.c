@@ -1,6 +1,7 @@
 #include "change.h"
 
 #include "base/minmax.h"
+#include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/common/printable.h"
 #include "cli/common/progress.h"
@@ -82,7 +83,7 @@ static bool report_identities(tc_err err, struct tc_buf *why) {
     bool ok = err == TC_OK || err == TC_ENOTFOUND ||
               FAIL("cannot change the key ring of the identities: %s\n", files_text(why));
     if (err == TC_EKEY)
-        REPORT("if that key is lost, see docs/runbooks/root-key.md\n");
+        REPORT("if that key is lost, see %s\n", connect_page("docs/runbooks/root-key.md").text);
     tc_buf_deinit(why);
     return ok;
 }

@@ -115,6 +115,9 @@ static int restore_all_groups(struct restore *r) {
 
 /* Take the settings that were not given from the local cluster. */
 static int find_local(struct restore *r) {
+    if (!connect_check_target(&(struct cluster_options){.data = r->to.data},
+                              "--archive, --directory, --zone and --address"))
+        return 1;
     if (r->to.data)
         snprintf(r->layout.data, sizeof r->layout.data, "%s", r->to.data);
     else

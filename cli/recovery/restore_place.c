@@ -271,6 +271,8 @@ bool restore_place_find(const struct restore_place_options *o, struct restore_pl
     layout_default_directory(usual);
     if (o->config)
         return find_machine(o->config, o, ret);
+    if (!connect_check_target(&(struct cluster_options){.data = o->data}, NULL))
+        return false;
     if (o->data == NULL && !files_exists(usual, "cluster.conf") &&
         access(CLUSTER_MACHINE_CONFIG, R_OK) == 0)
         return find_machine(CLUSTER_MACHINE_CONFIG, o, ret);

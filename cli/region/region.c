@@ -92,8 +92,8 @@ static bool run_remove(struct region_view *v, const struct command_call *call) {
     printf("Removed %s. This region rejects its connections within a few seconds.\n", name);
     if (region_view_shared_count(v, name) > 0)
         printf("Its writes that no remaining region has received are lost, even if it "
-               "returns.\nRepeat this command in every remaining region. See "
-               "docs/runbooks/lost-region.md\n");
+               "returns.\nRepeat this command in every remaining region. See %s\n",
+               connect_page("docs/runbooks/lost-region.md").text);
     return true;
 }
 

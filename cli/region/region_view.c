@@ -1,5 +1,6 @@
 #include "region_view.h"
 
+#include "cli/common/connect.h"
 #include "cli/common/printable.h"
 #include "cluster/status/region_health.h"
 #include "proto/arena.h"
@@ -77,10 +78,14 @@ size_t region_view_shared_count(const struct region_view *v, const char *name) {
 const char *region_view_name(const struct region_view *v) {
     if (v->replicators.count > 0)
         return v->replicators.at[0].record->region->name;
-    region_fail("no tercet-replicator is running; check `tercet status`. To make this cluster a "
-                "region, use `%s`",
-                v->view.cluster->local_directory[0] ? "tercet local up --regions LIST"
-                                                    : "tercet init DIRECTORY --region NAME");
+    static const char *const ways[] = {
+        [DEPLOYMENT_SYSTEMD] = "use `tercet init DIRECTORY --region NAME`",
+        [DEPLOYMENT_LOCAL] = "use `tercet local up --regions LIST`",
+        [DEPLOYMENT_COMPOSE] = "see the section on regions in docker/README.md",
+        [DEPLOYMENT_KUBERNETES] = "set region.name in the chart's values"};
+    region_fail(
+        "no tercet-replicator is running; check `tercet status`. To make this cluster a region, %s",
+        ways[connect_deployment()->kind]);
     return NULL;
 }
 

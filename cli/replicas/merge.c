@@ -1,6 +1,7 @@
 /* `tercet merge`: merge two adjacent groups of a table. */
 #include "base/slice.h"
 #include "cli/commands.h"
+#include "cli/common/connect.h"
 #include "cli/common/view.h"
 #include "cluster/admin/groups.h"
 #include "cluster/admin/records.h"
@@ -68,6 +69,8 @@ static int run_merge(const struct command_call *call) {
         .group_ids = {command_parse_id(call->args[0]), command_parse_id(call->args[1])}};
     if (j.group_ids[0] == 0 || j.group_ids[1] == 0)
         return command_usage_error(call, "LEFT and RIGHT must be group ids");
+    if (!connect_check_target(&connect_options, NULL))
+        return 1;
     int code = request_merge(&j, call->cluster);
     view_close(&j.view);
     return code;

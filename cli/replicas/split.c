@@ -1,6 +1,7 @@
 /* `tercet split`: split a group at a given key, or in the middle of its hash range. */
 #include "base/reader.h"
 #include "cli/commands.h"
+#include "cli/common/connect.h"
 #include "cli/common/hex.h"
 #include "cli/common/view.h"
 #include "cluster/admin/groups.h"
@@ -75,6 +76,8 @@ static int run_split(const struct command_call *call) {
     struct job j = {.group_id = command_parse_id(call->args[0])};
     if (j.group_id == 0)
         return command_usage_error(call, "'%s' is not a group id", call->args[0]);
+    if (!connect_check_target(&connect_options, NULL))
+        return 1;
     int code = request_split(&j, call->cluster, options.key);
     tc_buf_deinit(&j.key);
     view_close(&j.view);

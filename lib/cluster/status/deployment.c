@@ -94,9 +94,13 @@ static struct deployment_text node_name(const struct deployment_daemon *daemon) 
     return word(text("%s-%s", daemon->role, or_else(daemon->zone, "ZONE")).text);
 }
 
-/* The instances of the service memds-a are memds-a, memds-a-2 and so on. */
+/* The instances of the service memds-a are memds-a, memds-a-2 and so on. A store that does not
+ * respond may be known only by its container, PROJECT-storage-a-2 or PROJECT_storage-a_2. */
 static struct deployment_text service_name(const struct deployment_daemon *daemon) {
     struct deployment_text t = node_name(daemon);
+    for (const char *at = or_else(daemon->address, "");
+         !has_name(daemon) && (at = strstr(at, "storage-")) != NULL; at++)
+        t = word(text("%.*s", (int)strcspn(at, "_.:"), at).text);
     char *dash = strrchr(t.text, '-');
     if (dash && dash[1 + strspn(dash + 1, "0123456789")] == '\0')
         *dash = '\0';
@@ -110,6 +114,12 @@ static struct deployment_text pod_name(const struct deployment_daemon *daemon) {
     if (strstr(address, ".svc.") == NULL)
         return text("POD");
     return word(text("%.*s", (int)strcspn(address, "."), address).text);
+}
+
+/* A cluster on one machine has two further storage nodes, whose units are named after them. */
+static struct deployment_text unit_name(const struct deployment_daemon *daemon) {
+    const bool is_extra = has_name(daemon) && strncmp(daemon->node, "storage-extra", 13) == 0;
+    return word(is_extra ? daemon->node : daemon->role);
 }
 
 /* Return the prefix that runs a command on the machine at `address`. */
@@ -145,12 +155,12 @@ static struct deployment_text control(const struct deployment *d, const char *ve
     if (d->kind == DEPLOYMENT_KUBERNETES) /* its StatefulSet then creates it again */
         return text("kubectl -n %s delete pod %s", word(d->space).text, pod_name(daemon).text);
     return text("%ssystemctl %s tercet@%s", ssh(daemon->address).text, verb,
-                word(daemon->role).text);
+                unit_name(daemon).text);
 }
 
 struct deployment_text deployment_start(const struct deployment *d,
                                         const struct deployment_daemon *daemon) {
-    return control(d, d->kind == DEPLOYMENT_COMPOSE ? "up -d" : "start", daemon);
+    return control(d, d->kind == DEPLOYMENT_COMPOSE ? "up -d --no-deps" : "start", daemon);
 }
 
 struct deployment_text deployment_restart(const struct deployment *d,
@@ -169,7 +179,7 @@ struct deployment_text deployment_log(const struct deployment *d,
     if (d->kind == DEPLOYMENT_KUBERNETES)
         return text("kubectl -n %s logs --tail 50 %s", word(d->space).text, pod_name(daemon).text);
     return text("%sjournalctl -n 50 -u tercet@%s", ssh(daemon->address).text,
-                word(daemon->role).text);
+                unit_name(daemon).text);
 }
 
 struct deployment_text deployment_start_all(const struct deployment *d, const char *address) {

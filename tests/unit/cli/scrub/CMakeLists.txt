@@ -1,2 +1,2 @@
-tc_test(cli_scrub LINK proto base SOURCES ${PROJECT_SOURCE_DIR}/cli/archive/scrub_report.c)
+tc_test(cli_scrub LINK status SOURCES ${PROJECT_SOURCE_DIR}/cli/archive/scrub_report.c)
 target_include_directories(test_cli_scrub PRIVATE ${PROJECT_SOURCE_DIR})

@@ -73,7 +73,7 @@ static void a_wait_is_reported_immediately_and_repeated(void **state) {
 
 static bool has(const Tercet__Pb__ScrubRunReply *r, const char *part) {
     struct tc_buf out = {0};
-    scrub_advice(r, &out);
+    scrub_advice(r, &(struct deployment){0}, &out);
     tc_buf_append_u8(&out, 0);
     const char *said = (const char *)out.data;
     bool found = part[0] ? strstr(said, part) != NULL : said[0] == 0;

@@ -1,0 +1,1 @@
+tc_test(deployment LINK status)
