@@ -39,9 +39,9 @@ static int run_status(const struct command_call *call) {
             status_deinit(&s);
             return healthy ? 0 : 1;
         }
-        if (reported != s.findings[0].advice.action)
-            fprintf(stderr, "tercet: waiting, because %s\n", s.findings[0].text);
-        reported = s.findings[0].advice.action;
+        if (reported != s.diagnosis.causes[0].alert)
+            fprintf(stderr, "tercet: waiting: %s\n", s.diagnosis.causes[0].text);
+        reported = s.diagnosis.causes[0].alert;
         posix_sleep_ms(RETRY_MS);
         cluster_discover(c); /* a node that was drained is forgotten after a while */
     }
@@ -59,9 +59,10 @@ const struct command status_command = {
     .name = "status",
     .summary = "Check the health of the cluster, and suggest what to do about problems.",
     .usage = "status [--wait SECONDS] [options]",
-    .description = "Request a health report from every daemon, and print a summary followed by all "
-                   "problems and warnings. Likely causes are listed first. The first finding comes "
-                   "with a suggested action and a runbook.",
+    .description =
+        "Request a health report from every daemon. If there is a problem, the first three "
+        "lines give its effect on clients, its cause and what to do. A summary follows, and "
+        "then each independent problem with its symptoms, and the warnings.",
     .exit_status = "  0\tThe cluster is healthy, possibly with warnings.\n"
                    "  1\tThe cluster has problems, or could not be checked.",
     .options = status_option_table,

@@ -10,6 +10,6 @@ struct cluster;
 /* Collect the reports; blocks for a few seconds at most. Returns false after printing an error
  * if the list of daemons is unusable. */
 bool status_gather(const struct cluster *c, struct status *ret_status);
-void status_print(const struct status *s, bool json);
+void status_print(struct status *s, bool json);
 
 #endif

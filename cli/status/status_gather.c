@@ -1,9 +1,12 @@
 #include "status.h"
 
+#include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/local/local.h"
 #include "cluster/admin/cluster.h"
+#include "daemon/rpc/certificate.h"
 
+#include <math.h>
 #include <stdio.h>
 
 static void add_local(struct status *s, const char *directory) {
@@ -33,9 +36,23 @@ static bool add_listed(struct status *s, const char *config) {
     return usable;
 }
 
+static double certificate_end_s(const struct cluster *c) {
+    struct daemon_options parser = {0};
+    struct ctl_options found = {0};
+    struct rpc_tls tls = connect_options.tls;
+    if (c->tls && c->config && !tls.cert_path && connect_read_config(c->config, &parser, &found))
+        tls = (struct rpc_tls){.cert_path = found.tls_cert, .ca_path = found.tls_ca};
+    const double end_ns = fmin((double)daemon_certificate_expiry_ns(tls.cert_path),
+                               (double)daemon_certificate_expiry_ns(tls.ca_path));
+    daemon_options_deinit(&parser);
+    return end_ns / 1e9;
+}
+
 bool status_gather(const struct cluster *c, struct status *ret_status) {
     struct status *s = ret_status;
     s->cluster = c->name;
+    s->deployment = *connect_deployment();
+    s->certificate_end_s = certificate_end_s(c);
     if (c->local_directory[0])
         add_local(s, c->local_directory);
     if (c->config && !add_listed(s, c->config))

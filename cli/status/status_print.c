@@ -8,7 +8,8 @@
 #include <stdio.h>
 
 enum {
-    FINDINGS_SHOWN_MAX = 12, /* as text, so that the output fits on a screen */
+    WARNINGS_SHOWN_MAX = 12, /* as text, so that the output fits on a screen */
+    ALIKE_SHOWN_MAX = 2,     /* symptoms of one cause that have the same alert */
     GLOBAL_TABLES_SHOWN_MAX = 4,
     ROLES_PER_LINE = 6,
 };
@@ -108,38 +109,69 @@ static void print_summary(const struct status *s, const struct status_summary *m
     printf("\n");
 }
 
-/* Problems come first. They do not displace the warnings, which often have another cause. */
-static void print_findings(const struct status *s) {
-    size_t problems = 0, warnings = 0, omitted = 0;
-    for (size_t i = 0; i < s->finding_count; i++) {
-        const struct status_finding *f = &s->findings[i];
-        if ((f->is_problem ? ++problems : ++warnings) > FINDINGS_SHOWN_MAX)
-            omitted++;
-        else
-            printf("%s%s: %s\n", i ? "" : "\n", f->is_problem ? "Problem" : "Warning", f->text);
+static void print_verdict(const struct status *s) {
+    const struct status_diagnosis *d = &s->diagnosis;
+    if (d->cause_count == 0) {
+        printf("The cluster '%s' is healthy.\n", s->cluster);
+        return;
     }
-    if (omitted > 0)
-        printf("There are %zu more, which --json lists.\n", omitted);
+    printf("Effect: %s\nCause:  %s", d->effect_text, d->causes[0].text);
+    if (d->cause_count > 1)
+        printf(" See below for %zu other problem%s.", d->cause_count - 1,
+               d->cause_count > 2 ? "s" : "");
+    printf("\nAction: %s See %s\n\n", d->causes[0].action, d->causes[0].runbook);
+    printf("The cluster '%s' has %zu problem%s.\n", s->cluster, d->cause_count,
+           d->cause_count == 1 ? "" : "s");
 }
 
-static void print_text(const struct status *s, const struct status_summary *m) {
-    size_t problems = status_problem_count(s);
-    if (problems == 0)
-        printf("The cluster '%s' is healthy.\n", s->cluster);
-    else
-        printf("The cluster '%s' has %zu problem%s.\n", s->cluster, problems,
-               problems == 1 ? "" : "s");
+static bool is_repetition(const struct status *s, const struct status_finding *f) {
+    size_t alike = 0;
+    for (const struct status_finding *o = s->findings; o < f && alike < ALIKE_SHOWN_MAX; o++)
+        alike +=
+            o->is_symptom && o->cause == f->cause && strcmp(o->advice.alert, f->advice.alert) == 0;
+    return alike == ALIKE_SHOWN_MAX;
+}
+
+static void print_cause(const struct status *s, size_t index) {
+    const struct status_cause *cause = &s->diagnosis.causes[index];
+    size_t omitted = 0;
+    printf("\nProblem: %s\n", cause->text);
+    for (const struct status_finding *f = s->findings; f < s->findings + s->finding_count; f++) {
+        if (f->cause != index || !f->is_symptom)
+            continue;
+        if (is_repetition(s, f))
+            omitted++;
+        else
+            printf("  - %s\n", f->text);
+    }
+    if (omitted > 0)
+        printf("  - %zu more like these, which --json lists\n", omitted);
+    if (index > 0)
+        printf("  %s See %s\n", cause->action, cause->runbook);
+}
+
+static void print_warnings(struct status *s) {
+    const size_t first = status_problem_count(s), count = s->finding_count - first;
+    for (size_t i = 0; i < count && i < WARNINGS_SHOWN_MAX; i++)
+        printf("%sWarning: %s\n", i ? "" : "\n", s->findings[first + i].text);
+    if (count > WARNINGS_SHOWN_MAX)
+        printf("There are %zu more, which --json lists.\n", count - WARNINGS_SHOWN_MAX);
+    if (count == 0 || first > 0)
+        return;
+    const struct status_cause advice = status_advise(s, &s->findings[0]);
+    printf("\nTo resolve the first one: %s\nSee %s\n", advice.action, advice.runbook);
+}
+
+static void print_text(struct status *s, const struct status_summary *m) {
+    print_verdict(s);
     print_summary(s, m);
     if (s->replication) {
         printf("\n");
         region_health_print(s->replication, GLOBAL_TABLES_SHOWN_MAX);
     }
-    print_findings(s);
-    if (s->finding_count > 0)
-        printf("\n"
-               "To resolve the first one: %s\n"
-               "See %s\n",
-               s->findings[0].advice.action, s->findings[0].advice.runbook);
+    for (size_t i = 0; i < s->diagnosis.cause_count; i++)
+        print_cause(s, i);
+    print_warnings(s);
 }
 
 /* ---- JSON */
@@ -155,6 +187,8 @@ static void print_json_findings(const struct status *s, const char *key, bool is
         emit_text("alert", f->advice.alert);
         emit_text("action", f->advice.action);
         emit_text("runbook", f->advice.runbook);
+        if (is_problem)
+            emit_uint("cause", f->cause);
         emit_end();
     }
     emit_end();
@@ -176,6 +210,7 @@ static void print_json(const struct status *s, const struct status_summary *m) {
     emit_object(NULL);
     emit_text("cluster", s->cluster);
     emit_bool("healthy", status_problem_count(s) == 0);
+    status_emit_diagnosis(s);
     emit_rounded("groups_with_leader", m->led_groups);
     emit_rounded("groups_lacking_replica", m->short_groups);
     emit_rounded("replicas_without_leader", m->leaderless_replicas);
@@ -202,7 +237,7 @@ static void print_json(const struct status *s, const struct status_summary *m) {
     emit_end();
 }
 
-void status_print(const struct status *s, bool json) {
+void status_print(struct status *s, bool json) {
     const struct status_summary m = status_summarize(s);
     if (json)
         print_json(s, &m);

@@ -1,1 +1,1 @@
-tc_library(status LINK admin catalog schema daemon rpc env_posix proto base m)
+tc_library(status LINK admin catalog emit schema daemon daemon_rpc rpc env_posix proto base m)

@@ -1,27 +1,8 @@
-#include "cluster/status/status.h"
+#include "cluster/status/status_private.h"
 
 #include "base/array.h"
 #include "cluster/status/samples.h"
 #include "daemon/kinds.h"
-
-#include <stdarg.h>
-#include <stdio.h>
-
-void status_add(struct status *s, bool is_problem, const struct status_advice *advice,
-                const char *format, ...) {
-    TC_RESIZE(s->findings, s->finding_count + 1);
-    size_t at = is_problem ? status_problem_count(s) : s->finding_count;
-    struct status_finding *f = &s->findings[at];
-    memmove(f + 1, f, (s->finding_count++ - at) * sizeof *f);
-    *f = (struct status_finding){.is_problem = is_problem, .advice = *advice};
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(f->text, sizeof f->text, format, args);
-    va_end(args);
-    for (char *c = f->text; *c; c++) /* it may quote an object store, or a backup's name */
-        if ((unsigned char)*c < ' ' || (unsigned char)*c > '~')
-            *c = '?';
-}
 
 struct status_daemon *status_add_daemon(struct status *s) {
     TC_RESIZE(s->daemons, s->daemon_count + 1);
@@ -39,7 +20,8 @@ void status_deinit(struct status *s) {
     s->replication = NULL;
     s->daemons = NULL;
     s->findings = NULL;
-    s->daemon_count = s->finding_count = 0;
+    s->daemon_count = s->finding_count = s->groups = s->leaderless_groups = 0;
+    s->diagnosis = (struct status_diagnosis){0};
 }
 
 size_t status_problem_count(const struct status *s) {
@@ -91,11 +73,24 @@ static void check_responds(struct status *s, const struct status_daemon *d) {
         old = {"", "Finish the upgrade; until then, use `tercet nodes` and `tercet heal`.",
                "docs/operating/deployment.md"};
     if (d->err == TC_EUNSUPPORTED)
-        status_add(s, true, &old, "%s runs a release that cannot report its health", d->node);
+        status__add_for(s, d, true, &old, "%s runs a release that cannot report its health",
+                        d->node);
     else if (d->report == NULL)
-        status_add(s, true, strcmp(d->role, "storage") == 0 ? &node_down : &down,
-                   "%s does not respond at %s: %s", d->node, d->address,
-                   d->err == TC_EUNAVAILABLE ? "no connection" : tc_err_text(d->err));
+        status__add_for(s, d, true, strcmp(d->role, "storage") == 0 ? &node_down : &down,
+                        "%s does not respond at %s: %s", d->node, d->address,
+                        d->contact == STATUS_DISPLACED ? "another daemon does"
+                        : d->err == TC_EUNAVAILABLE    ? "no connection"
+                                                       : tc_err_text(d->err));
+}
+
+/* Prefer a daemon that still works, because its role is then not really gone. */
+static const struct status_daemon *example_of(const struct status *s, const char *role) {
+    const struct status_daemon *example = NULL;
+    for (size_t i = 0; i < s->daemon_count; i++)
+        if (status__has_role(&s->daemons[i], role) &&
+            (example == NULL || !status__is_lost(&s->daemons[i])))
+            example = &s->daemons[i];
+    return example;
 }
 
 static void check_roles(struct status *s) {
@@ -115,7 +110,8 @@ static void check_roles(struct status *s) {
     for (enum daemon_id id = 0; id < DAEMON_KIND_COUNT; id++) {
         struct status_count count = status_count(s, daemon_kinds[id].name, NULL);
         if (count.responding == 0 && (count.expected > 0 || !daemon_kinds[id].is_optional))
-            status_add(s, true, &gone, "no %s is running", daemon_kinds[id].name);
+            status__add_for(s, example_of(s, daemon_kinds[id].name), true, &gone, "no %s responds",
+                            daemon_kinds[id].name);
     }
 }
 
@@ -144,11 +140,17 @@ static void check_services(struct status *s) {
 }
 
 static void check_ready(struct status *s, const struct status_daemon *d) {
-    static const struct status_advice unready = {"TercetDaemonNotReady",
-                                                 "Fix the cause that the daemon reports.",
-                                                 "docs/runbooks/daemon-down.md"};
+    static const struct status_advice unready = {
+        "TercetDaemonNotReady",
+        "Fix the cause that the daemon reports, and check its log for details.",
+        "docs/runbooks/daemon-down.md"};
+    static const struct status_advice no_archive = {
+        "TercetDaemonNotReady",
+        "Make the object store usable again, and check the archiver's log for details.",
+        "docs/runbooks/archive-down.md"};
     if (d->report && !d->report->ready)
-        status_add(s, true, &unready, "%s is not ready: %s", d->node, d->report->why_not_ready);
+        status__add_for(s, d, true, status__has_role(d, "archiver") ? &no_archive : &unready,
+                        "%s is not ready: %s", d->node, d->report->why_not_ready);
 }
 
 /* The endpoint and the path of a directory may differ between machines, but not bucket and prefix.
@@ -178,8 +180,9 @@ static void check_config(struct status *s, const struct status_daemon *d) {
         pending = {"", "Restart the daemon; restart storage nodes one at a time.",
                    "docs/operating/deployment.md"};
     if (d->report && d->report->config_problem[0])
-        status_add(s, true, &broken, "%s would fail to restart with its current configuration: %s",
-                   d->node, d->report->config_problem);
+        status__add_for(s, d, true, &broken,
+                        "%s would fail to restart with its current configuration: %s", d->node,
+                        d->report->config_problem);
     if (d->report && d->report->pending_options[0])
         status_add(s, false, &pending, "%s has changed settings that are not in effect: %s",
                    d->node, d->report->pending_options);
@@ -194,6 +197,17 @@ static void warn_of_single_instances(struct status *s) {
         "Add a second instance. `tercet init` does so if the archive and the buckets are on S3; in "
         "Compose, use --scale.",
         "docs/operating/deployment.md"};
+    static const struct status_advice alone = {
+        "", "Add two machines with `tercet init DIRECTORY b=HOST c=HOST`.",
+        "docs/operating/one-machine.md"};
+    for (size_t i = 0; i < s->daemon_count; i++) {
+        if (strcmp(s->daemons[i].node, "storage-extra1") != 0)
+            continue;
+        status_add(
+            s, false, &alone,
+            "one machine runs three storage nodes, so the cluster does not survive its loss");
+        return;
+    }
     for (enum daemon_id id = 0; id < DAEMON_KIND_COUNT && s->is_complete && !s->is_local; id++)
         if (status_count(s, daemon_kinds[id].name, NULL).expected == 1 && id != DAEMON_CONSOLE)
             status_add(s, false, &single, "there is only one %s, so it cannot fail over",
@@ -257,4 +271,5 @@ void status_check(struct status *s) {
     warn_of_mixed_versions(s);
     warn_of_public_secret(s);
     warn_of_overprovisioning(s);
+    status_diagnose(s);
 }

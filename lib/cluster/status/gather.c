@@ -1,4 +1,4 @@
-#include "cluster/status/status.h"
+#include "cluster/status/status_private.h"
 
 #include "base/alloc.h"
 #include "cluster/catalog/fan.h"
@@ -106,6 +106,11 @@ static void request_health(struct rpc *rpc, struct status *s, uint32_t deadline_
             d->report = tercet__pb__health_reply__unpack(NULL, r->payload.len, r->payload.data);
         d->err = r->err == TC_OK && d->report == NULL ? TC_ECORRUPT : r->err;
         tc_buf_deinit(&r->payload);
+        if (d->report) {
+            snprintf(d->role, sizeof d->role, "%s", d->report->daemon);
+            snprintf(d->node, sizeof d->node, "%s", d->report->node);
+            snprintf(d->zone, sizeof d->zone, "%s", d->report->zone);
+        }
     }
     free(responses);
     free((void *)addrs);
@@ -120,18 +125,13 @@ static bool has_reported(const struct status *s, size_t count, const Tercet__Pb_
 }
 
 /* A storage node has an address for each of its stores, and a host may have several names. */
-static void name_and_deduplicate(struct status *s) {
+static void deduplicate(struct status *s) {
     size_t kept = 0;
     for (size_t i = 0; i < s->daemon_count; i++) {
         struct status_daemon *d = &s->daemons[i];
         if (d->report && has_reported(s, kept, d->report)) {
             tercet__pb__health_reply__free_unpacked(d->report, NULL);
             continue;
-        }
-        if (d->report) {
-            snprintf(d->role, sizeof d->role, "%s", d->report->daemon);
-            snprintf(d->node, sizeof d->node, "%s", d->report->node);
-            snprintf(d->zone, sizeof d->zone, "%s", d->report->zone);
         }
         memmove(&s->daemons[kept++], d, sizeof *d);
     }
@@ -153,7 +153,9 @@ static void request_replication(struct rpc *rpc, struct status *s) {
 
 void status_request_reports(struct status *s, struct rpc *rpc, uint32_t deadline_ms) {
     request_health(rpc, s, deadline_ms);
-    name_and_deduplicate(s);
+    status__try_connections(s);
+    status__survey_stores(s, rpc, deadline_ms);
+    deduplicate(s);
     request_replication(rpc, s);
     s->now_s = (double)posix_wall_ms() / 1000;
 }

@@ -44,7 +44,10 @@ static void check_listing(struct roster *roster, struct status *s) {
 }
 
 void monitor_update(struct monitor *m) {
-    struct status s = {.is_local = m->is_local, .is_console = true};
+    struct status s = {.is_local = m->is_local,
+                       .is_console = true,
+                       .deployment = m->deployment,
+                       .certificate_end_s = m->certificate_end_s};
     uint64_t hash = ping_all(m->roster, &s);
     if (hash == m->responses_hash && posix_mono_ms() < m->expires_ms) {
         status_deinit(&s);

@@ -9,12 +9,14 @@
 #include "cluster/status/roster.h"
 #include "cluster/status/summary.h"
 
-/* Set the first three fields and zero the others. One thread at a time may use a monitor.
+/* Set the first five fields and zero the others. One thread at a time may use a monitor.
  * To free it, call status_deinit on `status`. */
 struct monitor {
     struct rpc *rpc;
     struct roster *roster;
-    bool is_local; /* as in struct status */
+    bool is_local; /* this and the next two are as in struct status */
+    struct deployment deployment;
+    double certificate_end_s;
 
     struct status status;
     struct status_summary summary;

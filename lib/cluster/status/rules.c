@@ -1,8 +1,7 @@
 /* The alert rules of docs/alerts that concern one daemon, evaluated on its report.
  *
- * A condition counts immediately, whereas an alert waits for it to persist. Error rates cover
- * the last 10 to 20 seconds, so that the status recovers soon after the cluster does. */
-#include "cluster/status/status.h"
+ * A condition counts immediately, whereas an alert waits for it to persist. */
+#include "cluster/status/status_private.h"
 
 #include "cluster/status/samples.h"
 
@@ -13,7 +12,6 @@ enum {
     REKEY_STALLED_MAX_S = 3600,
     ITERATOR_AGE_MAX_S = 3600,
     NOT_COMPARED_MAX_S = 75 * 60, /* the scrubber retries after an hour */
-    BAD_REQUESTS_MIN = 3,         /* fewer say nothing about a rate */
 };
 
 enum measure {
@@ -108,7 +106,8 @@ static const struct rule rules[] = {
      GAUGE,
      0,
      "# of its groups have no leader",
-     {"TercetGroupsLeaderless", "Start the storage nodes that are down.",
+     {"TercetGroupsLeaderless",
+      "Check that the storage nodes run and reach each other; `tercet heal` lists the groups.",
       "docs/runbooks/lost-quorum.md"}},
     {"tercet_storage_groups_short",
      GAUGE,
@@ -250,9 +249,6 @@ static const struct rule rules[] = {
     {"tercet_router_audit_failed_total", HOUR_INCREASE, 0,
      "# audit records could not be written in the last hour",
      FOLLOW("TercetAuditLogFails", "audit-log")},
-    {"tercet_router_table_failing_ppm", GAUGE, 100,
-     "# of a million requests to table {table} have failed in this five-minute window",
-     FOLLOW("TercetTableUnavailable", "failing-requests")},
     {"tercet_storage_extra_refused_permille",
      GAUGE,
      0,
@@ -261,13 +257,11 @@ static const struct rule rules[] = {
       "docs/runbooks/overloaded-node.md"}},
 };
 
-/* Return the increase of the counters whose labels contain both texts. */
-static double counter_increase(const struct status_daemon *d, enum measure measure,
-                               const char *metric, const char *first, const char *second) {
+static double counter_increase(const struct status_daemon *d, const struct rule *r) {
     const char *before =
-        measure == HOUR_INCREASE ? d->report->counters_hour_ago : d->report->counters_recent;
-    return samples_sum(d->report->metrics, metric, first, second) -
-           samples_sum(before, metric, first, second);
+        r->measure == HOUR_INCREASE ? d->report->counters_hour_ago : d->report->counters_recent;
+    return samples_sum(d->report->metrics, r->metric, "", "") -
+           samples_sum(before, r->metric, "", "");
 }
 
 static void add_sample_finding(struct status *s, const struct status_daemon *d, bool is_problem,
@@ -275,15 +269,15 @@ static void add_sample_finding(struct status *s, const struct status_daemon *d, 
                                struct sample seen) {
     struct tc_buf text = {0};
     samples_describe(seen, pattern, &text);
-    status_add(s, is_problem, advice, "%s: %.*s", d->node, TC_SLICE_ARGS(tc_buf_slice(&text)));
+    status__add_for(s, d, is_problem, advice, "%s: %.*s", d->node,
+                    TC_SLICE_ARGS(tc_buf_slice(&text)));
     tc_buf_deinit(&text);
 }
 
 static void apply_rule(struct status *s, const struct status_daemon *d, const struct rule *r) {
     const char *text = d->report->metrics;
     struct sample seen = {0};
-    if (r->measure != GAUGE &&
-        (seen.value = counter_increase(d, r->measure, r->metric, "", "")) > r->limit)
+    if (r->measure != GAUGE && (seen.value = counter_increase(d, r)) > r->limit)
         add_sample_finding(s, d, true, &r->advice, r->text, seen);
     while (r->measure == GAUGE && samples_next(&text, r->metric, &seen))
         if (seen.value > r->limit)
@@ -297,7 +291,8 @@ static void check_share(struct status *s, const struct status_daemon *d, const c
     double available = samples_value(d->report->metrics, limit);
     double share = available > 0 ? samples_value(d->report->metrics, used) / available : 0;
     if (share > 0.9)
-        status_add(s, true, advice, "%s uses %.0f %% of its %s", d->node, share * 100, what);
+        status__add_for(s, d, true, advice, "%s uses %.0f %% of its %s", d->node, share * 100,
+                        what);
 }
 
 double status_certificate_end_s(const struct status_daemon *d) {
@@ -318,9 +313,9 @@ static void check_resources(struct status *s, const struct status_daemon *d) {
         memory = {"TercetMemoryShort", "Raise the limit, or lower --cache-bytes.",
                   "docs/runbooks/daemon-down.md"},
         files = {"TercetFilesShort", "Raise LimitNOFILE.", "docs/runbooks/daemon-down.md"},
-        ends = {"TercetCertificateEnds", "Run `tercet certificates renew`.",
+        ends = {"TercetCertificateEnds", "Run `tercet certificates renew DIRECTORY`.",
                 "docs/runbooks/certificates.md"},
-        ended = {"TercetCertificateEnded", "Run `tercet certificates renew` now.",
+        ended = {"TercetCertificateEnded", "Run `tercet certificates renew DIRECTORY` now.",
                  "docs/runbooks/certificates.md"},
         no_archive = {"", "Set --archive for the archiver, the scrubber and tercet-backup.",
                       "docs/using/backups.md"};
@@ -329,55 +324,14 @@ static void check_resources(struct status *s, const struct status_daemon *d) {
     check_share(s, d, "process_open_fds", "process_max_fds", "limit of open files", &files);
     double end_s = status_certificate_end_s(d), days = (end_s - s->now_s) / DAY_S;
     if (end_s != 0 && days < 1)
-        status_add(s, true, &ended, "%s: a certificate %s", d->node,
-                   days > 0 ? "expires within a day" : "has expired");
+        status__add_for(s, d, true, &ended, "%s: %s %s", d->node,
+                        status__has_expired_https(s, d) ? "the HTTPS certificate" : "a certificate",
+                        days > 0 ? "expires within a day" : "has expired");
     else if (end_s != 0 && days < CERTIFICATE_DAYS_MIN)
-        status_add(s, true, &ends, "%s: a certificate expires in %.0f days", d->node, days);
+        status__add_for(s, d, true, &ends, "%s: a certificate expires in %.0f days", d->node, days);
     if (samples_value(d->report->metrics, "tercet_scrubber_moment_seconds") < 0)
-        status_add(s, true, &no_archive, "%s has no archive, so nothing can be restored", d->node);
-}
-
-static void check_rate(struct status *s, const struct status_daemon *d, double bad, double all,
-                       double share_max, const char *what, const struct status_advice *advice) {
-    if (bad >= BAD_REQUESTS_MIN && bad > all * share_max)
-        status_add(s, true, advice, "%s: %.0f of the last %.0f %s", d->node, bad, all, what);
-}
-
-/* 0.5 s lies between two bucket bounds, so the count is interpolated, as Prometheus does.
- *
- * A router's first requests may wait for elections and for memds to load the routes. The alert's
- * delay outlasts them; here, the rate counts only if some requests precede its period. */
-static void check_latency(struct status *s, const struct status_daemon *d) {
-    static const struct status_advice slow = FOLLOW("TercetRouterSlow", "failing-requests");
-    static const char *const operations[] = {"op=\"GetItem\"", "op=\"PutItem\"",
-                                             "op=\"UpdateItem\"", "op=\"DeleteItem\""};
-    const char *metric = "tercet_router_request_seconds_bucket";
-    double all = 0, fast = 0, earlier = 0;
-    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
-        double low =
-            counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"0.268435456\"");
-        double high =
-            counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"1.073741824\"");
-        fast += low + (high - low) * (0.5 - 0.268435456) / (1.073741824 - 0.268435456);
-        all += counter_increase(d, RECENT_INCREASE, metric, operations[i], "le=\"+Inf\"");
-        earlier += samples_sum(d->report->counters_recent, metric, operations[i], "le=\"+Inf\"");
-    }
-    if (earlier > 0)
-        check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
-}
-
-static void check_requests(struct status *s, const struct status_daemon *d) {
-    static const struct status_advice errors = FOLLOW("TercetRouterErrors", "failing-requests"),
-                                      canary = FOLLOW("TercetCanaryFails", "failing-requests");
-    const char *probes = "tercet_canary_requests_total";
-    double probe_count = counter_increase(d, RECENT_INCREASE, probes, "", "");
-    check_rate(s, d, counter_increase(d, RECENT_INCREASE, "tercet_router_failed_total", "", ""),
-               counter_increase(d, RECENT_INCREASE, "tercet_router_requests_total", "", ""), 0.01,
-               "requests failed with a server error", &errors);
-    check_rate(s, d,
-               probe_count - counter_increase(d, RECENT_INCREASE, probes, "outcome=\"ok\"", ""),
-               probe_count, 0.05, "probes of the routers failed", &canary);
-    check_latency(s, d);
+        status__add_for(s, d, true, &no_archive, "%s has no archive, so nothing can be restored",
+                        d->node);
 }
 
 /* Any restart during a scrub run leaves groups unchecked until the next run, so this starts as a
@@ -390,8 +344,9 @@ static void check_unscrubbed(struct status *s, const struct status_daemon *d) {
     bool has_lasted =
         samples_sum(d->report->counters_hour_ago, "tercet_scrubber_not_run_total", "", "") > 0;
     if (groups > 0)
-        status_add(s, has_lasted, &not_run,
-                   "%s: %.0f groups could not be checked in the last scrub run", d->node, groups);
+        status__add_for(s, d, has_lasted, &not_run,
+                        "%s: %.0f groups could not be checked in the last scrub run", d->node,
+                        groups);
 }
 
 static void warn_of_drains(struct status *s, const struct status_daemon *d) {
@@ -410,9 +365,10 @@ static void warn_of_shared_zones(struct status *s, const struct status_daemon *d
         "docs/runbooks/drain.md"};
     double groups = samples_value(d->report->metrics, "tercet_autoadmin_groups_sharing_zone");
     if (groups > 0)
-        status_add(s, false, &shared,
-                   "%s: %.0f groups have two replicas in one zone, and lose their quorum with it",
-                   d->node, groups);
+        status__add_for(
+            s, d, false, &shared,
+            "%s: %.0f groups have two replicas in one zone, and lose their quorum with it", d->node,
+            groups);
 }
 
 static void warn_of_unmatched_schedules(struct status *s, const struct status_daemon *d) {
@@ -429,8 +385,8 @@ static void warn_of_slow_consumers(struct status *s, const struct status_daemon 
     static const struct status_advice behind = FOLLOW("TercetIteratorAgeHigh", "streams");
     double age_s = samples_value(d->report->metrics, "tercet_streams_iterator_age_seconds");
     if (age_s > ITERATOR_AGE_MAX_S)
-        status_add(s, false, &behind, "%s: a consumer is reading records that are %.0f s old",
-                   d->node, age_s);
+        status__add_for(s, d, false, &behind,
+                        "%s: a consumer is reading records that are %.0f s old", d->node, age_s);
 }
 
 static void check_peers(struct status *s, const struct status_daemon *d) {
@@ -440,14 +396,6 @@ static void check_peers(struct status *s, const struct status_daemon *d) {
     for (struct sample one; samples_next(&text, "tercet_replicator_peer_reachable", &one);)
         if (one.value == 0)
             add_sample_finding(s, d, true, &unreachable, "region {peer} is unreachable", one);
-}
-
-static void check_replication_latency(struct status *s, const struct status_daemon *d) {
-    static const struct status_advice slow = FOLLOW("TercetReplicationSlow", "replication-lag");
-    const char *metric = "tercet_replicator_replication_latency_seconds_bucket";
-    double all = counter_increase(d, RECENT_INCREASE, metric, "le=\"+Inf\"", "");
-    double fast = counter_increase(d, RECENT_INCREASE, metric, "le=\"4.294967296\"", "");
-    check_rate(s, d, all - fast, all, 0.01, "batches took longer than 4 s to replicate", &slow);
 }
 
 /* At first only a warning, because a new replica or a short outage also prevents a comparison. */
@@ -460,8 +408,9 @@ static void check_uncompared(struct status *s, const struct status_daemon *d) {
         samples_value(d->report->metrics, "tercet_scrubber_regions_not_compared_seconds") >
         NOT_COMPARED_MAX_S;
     if (groups > 0)
-        status_add(s, has_lasted, &not_run,
-                   "%s: %.0f groups could not be compared with other regions", d->node, groups);
+        status__add_for(s, d, has_lasted, &not_run,
+                        "%s: %.0f groups could not be compared with other regions", d->node,
+                        groups);
 }
 
 static void check_each(struct status *s,
@@ -478,8 +427,7 @@ void status_check_reports(struct status *s) {
             if (s->daemons[i].report)
                 apply_rule(s, &s->daemons[i], &rules[r]);
     check_each(s, check_resources);
-    check_each(s, check_requests);
-    check_each(s, check_replication_latency);
+    check_each(s, status__check_rates);
     check_each(s, check_unscrubbed);
     check_each(s, check_uncompared);
     check_each(s, warn_of_drains);

@@ -3,6 +3,8 @@
  *   gather.c    lists the daemons and requests their reports (proto/health.proto)
  *   checks.c    turns the reports into findings; it does no I/O
  *   rules.c     the checks that need only one daemon's report
+ *   rates.c     those among them that concern failing or slow requests
+ *   diagnosis.h reduces the findings to an effect on clients and its causes
  *   summary.h   the figures that describe the whole cluster */
 #ifndef TC_CLUSTER_STATUS_STATUS_H
 #define TC_CLUSTER_STATUS_STATUS_H
@@ -10,6 +12,8 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
+#include "cluster/status/deployment.h"
+#include "cluster/status/diagnosis.h"
 #include "proto/health.pb-c.h"
 #include "proto/region.pb-c.h"
 
@@ -20,6 +24,18 @@ enum {
     STATUS_TEXT_BYTES = 512,
 };
 
+#define STATUS_NO_CAUSE SIZE_MAX
+
+/* What is known about a daemon that has sent no report. */
+enum status_contact {
+    STATUS_UNREACHABLE, /* nothing comes back from its address */
+    STATUS_STOPPED,     /* nothing listens there */
+    STATUS_HUNG,        /* it accepts TCP connections */
+    STATUS_DISPLACED,   /* another daemon responds there */
+    STATUS_CUT_OFF,     /* it is unreachable, but storage nodes get heartbeats from its machine */
+    STATUS_RUNNING,     /* it works, but rejects or ignores this process */
+};
+
 struct status_daemon {
     char role[STATUS_NAME_BYTES]; /* "storage" */
     char node[STATUS_NAME_BYTES]; /* the address, if the name is unknown */
@@ -27,6 +43,7 @@ struct status_daemon {
     char address[300];
     tc_err err;                      /* why there is no report */
     Tercet__Pb__HealthReply *report; /* NULL: it did not respond */
+    enum status_contact contact;
 };
 
 /* What to do about a finding. `alert` names the matching rule in docs/alerts, or is "". */
@@ -40,6 +57,9 @@ struct status_finding {
     bool is_problem; /* otherwise a warning, which leaves the exit status 0 */
     struct status_advice advice;
     char text[STATUS_TEXT_BYTES];
+    const struct status_daemon *daemon; /* the one that it concerns, or NULL */
+    size_t cause;    /* an index into the diagnosis; STATUS_NO_CAUSE for a warning */
+    bool is_symptom; /* otherwise the text of the cause says the same */
 };
 
 struct status {
@@ -48,13 +68,18 @@ struct status {
     bool is_complete; /* `daemons` covers every role, not only the storage nodes */
     bool is_console;  /* the advice is for a user of the console, not of `tercet status` */
     double now_s;     /* Unix time */
+    struct deployment deployment;
+    double certificate_end_s; /* when this process's RPC certificate expires; 0 without TLS */
     struct status_daemon *daemons;
     size_t daemon_count;
+    /* The groups on the stores that respond. They are counted only if a store seems missing. */
+    size_t groups, leaderless_groups;
     Tercet__Pb__ReplicatorStatus *replication; /* in `arena`; NULL if no replicator responded */
     struct tc_arena arena;
     /* Problems come first, with likely root causes at the front. Warnings follow. */
     struct status_finding *findings;
     size_t finding_count;
+    struct status_diagnosis diagnosis;
 };
 
 struct rpc;
@@ -68,8 +93,9 @@ TC_MUST_USE tc_err status_expect_listed(struct status *s, const char *path, stru
 /* Expect a storage node at this address, unless a daemon is already expected there. */
 void status_expect_store(struct status *s, const char *address);
 /* Request the reports of all daemons whose `err` is TC_OK, concurrently, and merge the addresses
- * that belong to one daemon. Blocks. */
+ * that belong to one daemon. Then find out what has happened to the others. Blocks. */
 void status_request_reports(struct status *s, struct rpc *rpc, uint32_t deadline_ms);
+/* Add the findings and the diagnosis. No daemon may be added afterwards. */
 void status_check(struct status *s);
 void status_check_reports(struct status *s);
 void status_deinit(struct status *s);

@@ -1,0 +1,131 @@
+/* The alert rules about the share of requests that fail or are slow. The rates cover the last 10 to
+ * 20 seconds, so that the status recovers soon after the cluster does. */
+#include "cluster/status/status_private.h"
+
+#include "cluster/status/samples.h"
+
+#define FAILING_REQUESTS "docs/runbooks/failing-requests.md"
+
+enum {
+    BAD_REQUESTS_MIN = 3, /* fewer say nothing about a rate */
+    TABLE_FAILING_PPM_MAX = 100,
+};
+
+/* Return the increase of the counters whose labels contain both texts. */
+static double increase(const struct status_daemon *d, const char *metric, const char *first,
+                       const char *second) {
+    return samples_sum(d->report->metrics, metric, first, second) -
+           samples_sum(d->report->counters_recent, metric, first, second);
+}
+
+static const char *describe(struct status *s, struct sample sample, const char *pattern) {
+    struct tc_buf buf = {0};
+    samples_describe(sample, pattern, &buf);
+    tc_buf_append_u8(&buf, 0);
+    const char *text = status__text(s, "%s", (const char *)buf.data);
+    tc_buf_deinit(&buf);
+    return text;
+}
+
+static void check_rate(struct status *s, const struct status_daemon *d, double bad, double all,
+                       double share_max, const char *what, const struct status_advice *advice) {
+    if (bad >= BAD_REQUESTS_MIN && bad > all * share_max)
+        status__add_for(s, d, true, advice, "%s: %.0f of the last %.0f %s", d->node, bad, all,
+                        what);
+}
+
+/* 0.5 s lies between two bucket bounds, so the count is interpolated, as Prometheus does.
+ *
+ * A router's first requests may wait for elections and for memds to load the routes. The alert's
+ * delay outlasts them; here, the rate counts only if some requests precede its period. */
+static void check_latency(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice slow = {
+        "TercetRouterSlow", "Find the busy nodes and tables with `tercet top`.", FAILING_REQUESTS};
+    static const char *const operations[] = {"op=\"GetItem\"", "op=\"PutItem\"",
+                                             "op=\"UpdateItem\"", "op=\"DeleteItem\""};
+    const char *metric = "tercet_router_request_seconds_bucket";
+    double all = 0, fast = 0, earlier = 0;
+    for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
+        double low = increase(d, metric, operations[i], "le=\"0.268435456\"");
+        double high = increase(d, metric, operations[i], "le=\"1.073741824\"");
+        fast += low + (high - low) * (0.5 - 0.268435456) / (1.073741824 - 0.268435456);
+        all += increase(d, metric, operations[i], "le=\"+Inf\"");
+        earlier += samples_sum(d->report->counters_recent, metric, operations[i], "le=\"+Inf\"");
+    }
+    if (earlier > 0)
+        check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
+}
+
+static void check_errors(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice
+        errors = {"TercetRouterErrors", "Check the router's log for the errors.", FAILING_REQUESTS},
+        table = {"TercetTableUnavailable",
+                 "Look for partitions without a leader with `tercet heal`.", FAILING_REQUESTS};
+    const char *text = d->report->metrics;
+    for (struct sample one; samples_next(&text, "tercet_router_table_failing_ppm", &one);)
+        if (one.value > TABLE_FAILING_PPM_MAX)
+            status__add_for(
+                s, d, true, &table,
+                "%s: %.3g %% of the requests to table %s have failed in this five-minute window",
+                d->node, one.value / 10000, describe(s, one, "{table}"));
+    check_rate(s, d, increase(d, "tercet_router_failed_total", "", ""),
+               increase(d, "tercet_router_requests_total", "", ""), 0.01,
+               "requests failed with a server error", &errors);
+}
+
+struct status__probes status__probes(const struct status_daemon *d, const char *metric,
+                                     const char *label) {
+    if (d->report == NULL)
+        return (struct status__probes){0};
+    const double ok = increase(d, metric, label, "outcome=\"ok\"");
+    return (struct status__probes){ok, increase(d, metric, label, "") - ok};
+}
+
+/* A failover costs less than a fifth of the probes. */
+size_t status__failing_routers(struct status *s, const struct status_daemon *canary) {
+    struct status__names failing = {0};
+    const char *text = canary->report->metrics;
+    for (struct sample one; samples_next(&text, STATUS__ROUTER_PROBES, &one);) {
+        const char *label = describe(s, one, "router=\"{router}\"");
+        const struct status__probes probes = status__probes(canary, STATUS__ROUTER_PROBES, label);
+        if (probes.failed * 4 > probes.ok)
+            status__names_add(&failing, tc_slice_str(label));
+    }
+    (void)status__names_finish(s, &failing);
+    return failing.count;
+}
+
+/* The load balancer is to blame only while some router works. */
+static void check_probes(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice
+        direct = {"TercetCanaryFails", "Check the canary's log for the routers and their errors.",
+                  FAILING_REQUESTS},
+        balanced = {"TercetLoadBalancerFails",
+                    "Check that the load balancer runs and reaches the routers.", FAILING_REQUESTS};
+    const struct status__probes routers = status__probes(d, STATUS__ROUTER_PROBES, ""),
+                                balancer = status__probes(d, STATUS__BALANCER_PROBES, "");
+    const char *text = d->report->metrics;
+    struct sample one;
+    check_rate(s, d, routers.failed, routers.failed + routers.ok, 0.05,
+               "probes of the routers failed", &direct);
+    if (routers.ok > 0 && samples_next(&text, STATUS__BALANCER_PROBES, &one))
+        check_rate(s, d, balancer.failed, balancer.failed + balancer.ok, 0.05,
+                   describe(s, one, "probes of the load balancer {address} failed"), &balanced);
+}
+
+static void check_replication_latency(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice slow = {"TercetReplicationSlow",
+                                              "Find the slow link with `tercet region list`.",
+                                              "docs/runbooks/replication-lag.md"};
+    const char *metric = "tercet_replicator_replication_latency_seconds_bucket";
+    double all = increase(d, metric, "le=\"+Inf\"", "");
+    double fast = increase(d, metric, "le=\"4.294967296\"", "");
+    check_rate(s, d, all - fast, all, 0.01, "batches took longer than 4 s to replicate", &slow);
+}
+
+void status__check_rates(struct status *s, const struct status_daemon *d) {
+    check_errors(s, d);
+    check_probes(s, d);
+    check_latency(s, d);
+    check_replication_latency(s, d);
+}
