@@ -1,10 +1,9 @@
-"""Test cases for the alert rules: a fault as it appears in /metrics, and the exact set of alerts that must fire.
+"""Test cases for the alert rules: a fault as it appears in /metrics, and the exact set of tickets that must fire.
 
 The base series are those of a healthy cluster, scraped at Prometheus's default interval of one minute. Each case changes some of them from minute
 BREAK on. A value is an open-ended promtool expression ("0+60" rises by 60 per minute), or None if the series disappears.
 """
 BREAK = 10
-MINUTES = 60
 
 DAEMONS = {
     "storage": ["storage-a", "storage-b", "storage-c"], "router": ["router-a", "router-b"], "memds": ["memds-a", "memds-b"],
@@ -60,6 +59,13 @@ def peer(name, value, **labels):
 ROOT_KEY_FAILING = series("tercet_root_key_failing", "storage", "storage-a", key="vault:transit/tercet", role="primary")
 
 
+def balancer(**rates):
+    return {metric("canary-a", "balancer_requests_total", address="https://db", outcome=o): rate for o, rate in rates.items()}
+
+
+BALANCER = balancer(ok="600+0", unreachable="0+60")
+
+
 def healthy():
     all_series = {}
     for job, nodes in DAEMONS.items():
@@ -80,6 +86,9 @@ def healthy():
         for outcome, rate in {"ok": 60, "timeout": 0, "unreachable": 0}.items():
             all_series[metric("canary-a", "requests_total", router=node, outcome=outcome)] = f"0+{rate}"
         all_series[metric("canary-a", "inconsistent_total", router=node)] = "0"
+    all_series |= balancer(ok="0+60", unreachable="0")
+    all_series |= {metric("autoadmin-a", "table_global", table="g"): "1", metric("router-a", "table_requests_total", table="g"): "0+1000000",
+                   metric("router-a", "table_failed_total", table="g"): "0"}
     all_series[ROOT_KEY_FAILING] = "0"
     all_series[metric("scrubber-a", "backup_damaged", table="t", backup="b")] = "0"
     all_series[metric("backup-a", "schedule_overdue_seconds", table="t", backup="scheduled$1d")] = "0"
@@ -138,6 +147,13 @@ CASES = {
     "a router cannot write its audit log": ({metric("router-a", "audit_failed_total"): "1"}, {1: "TercetAuditLogFails"}),
     "a table misses its objective": ({metric("router-a", "table_failed_total", table="t"): "0+18"}, {8: "TercetTableUnavailable"}),
     "a table fails within its objective": ({metric("router-a", "table_failed_total", table="t"): "0+9"}, {8: ""}),
+    "a global table misses its objective": ({metric("router-a", "table_failed_total", table="g"): "0+11"}, {8: "TercetTableUnavailable"}),
+    "a global table fails within its objective": ({metric("router-a", "table_failed_total", table="g"): "0+9"}, {8: ""}),
+    "the load balancer fails": (BALANCER, {2: "TercetLoadBalancerFails"}),
+    "the routers behind the load balancer fail": (
+        BALANCER | {metric("canary-a", "requests_total", router=r, outcome=o): rate
+                    for r in DAEMONS["router"] for o, rate in {"ok": "600+0", "timeout": "0+15"}.items()},
+        {2: "TercetCanaryFails", 8: "TercetCanaryFails"}),
     "a router is slow": (
         {metric("router-a", "request_seconds_bucket", op="GetItem", le="0.016777216"): "59000+3000",
          metric("router-a", "request_seconds_bucket", op="GetItem", le="0.268435456"): "60000+3000"},

@@ -4,8 +4,8 @@
 Usage: tests/chaos/alarms.py [--bin DIR] [--data DIR] [--port N] [--intervals 60,5] [--fault NAME]... [--table FILE]
 
 Each fault gets its own local three-zone cluster; all clusters use the 500 ports from N upward. One Prometheus per scrape interval watches each
-cluster, with the unmodified docs/alerts/tercet.rules.yml. Exits with 1 if a required alert did not fire, or if an unexpected one did. Needs the
-Debian package prometheus. A run takes about half an hour, because alerts have pending periods and, at the default scrape interval of 60 s, rates
+cluster, with the unmodified docs/alerts/tercet.rules.yml. Exits with 1 if a required alert did not fire, if an unexpected one did, or if the fault
+did not send exactly its page. Needs the Debian package prometheus. A run takes about half an hour, because alerts have pending periods and rates
 cover five minutes.
 """
 import argparse
@@ -26,16 +26,17 @@ KINDS = ("storage", "memds", "gac", "router", "archiver", "scrubber", "backup", 
 
 # name: (description, nodes to kill in order, alerts that must fire, other alerts that may fire)
 FAULTS = {
-    "storage": ("one storage node is killed", ["storage-b"], {"TercetDaemonDown", "TercetGroupsShort"}, set()),
+    "storage": ("one storage node is killed", ["storage-b"], {"TercetReplicasLost", "TercetDaemonDown", "TercetGroupsShort"}, set()),
     "quorum": ("two storage nodes are killed", ["storage-b", "storage-c"],
                {"TercetNothingServed", "TercetGroupsLeaderless", "TercetCanaryFails", "TercetDaemonDown", "TercetGroupsShort",
-                "TercetNoAutoadmin"},
+                "TercetNoAutoadmin", "TercetOutage"},
                {"TercetHealingHalted", "TercetRouterErrors", "TercetRouterSlow", "TercetDaemonNotReady", "TercetArchiveLate", "TercetMomentOld",
-                "TercetNoJobRunner"}),
+                "TercetNoJobRunner", "TercetIdentitiesStale", "TercetTableUnavailable"}),
     "routers": ("both routers are killed", ["router-a", "router-b"],
-                {"TercetNothingServed", "TercetCanaryFails", "TercetKindGone", "TercetDaemonDown"}, set()),
+                {"TercetNothingServed", "TercetCanaryFails", "TercetKindGone", "TercetDaemonDown", "TercetOutage"}, set()),
     "keepers": ("archiver and autoadmin are killed", ["archiver-a", "autoadmin-a"],
-                {"TercetKindGone", "TercetDaemonDown", "TercetNoAutoadmin", "TercetArchiveLate"}, {"TercetDaemonNotReady", "TercetMomentOld"}),
+                {"TercetKindGone", "TercetDaemonDown", "TercetNoAutoadmin", "TercetArchiveLate", "TercetServiceLost"},
+                {"TercetDaemonNotReady", "TercetMomentOld"}),
 }
 
 
@@ -44,6 +45,7 @@ class Watch:
 
     def __init__(self, folder: pathlib.Path, port: int, interval_s: int, targets: dict[str, list[str]]):
         self.interval_s, self.url = interval_s, f"http://127.0.0.1:{port}"
+        self.pages: set[tuple[str, str, str]] = set()  # the name, subject and start of every page seen
         folder.mkdir(parents=True)
         jobs = [{"job_name": f"tercet-{kind}", "static_configs": [{"targets": t}]} for kind, t in targets.items()]
         config = {"global": {"scrape_interval": f"{interval_s}s", "scrape_timeout": f"{min(interval_s, 10)}s",
@@ -61,6 +63,7 @@ class Watch:
                 alerts = json.load(r)["data"]["alerts"]
         except (urllib.error.URLError, OSError):
             return set()
+        self.pages |= {(a["labels"]["alertname"], a["labels"].get("subject", ""), a["activeAt"]) for a in alerts if a["labels"]["severity"] == "page"}
         return {a["labels"]["alertname"] for a in alerts if a["state"] == "firing"}
 
     def stop(self) -> None:
@@ -117,6 +120,8 @@ def run(args: argparse.Namespace, place: int, name: str) -> tuple[list[str], lis
             wrong += [f"{name}, every {s} s: {a} did not fire" for a in sorted(must - fired[s].keys())]
             wrong += [f"{name}, every {s} s: {a} fired unexpectedly" for a in sorted((fired[s].keys() | at_end) - must - may)]
             wrong += [f"{name}, every {s} s: {a} did not resolve" for a in sorted(left)]
+            if len(w.pages) != 1:
+                wrong.append(f"{name}, every {s} s: expected one page, but got {sorted(w.pages)}")
         for a in sorted(must):
             cells = [f"{seen[w.interval_s][a]:.0f}" if a in seen[w.interval_s] else "never" for w in watches for seen in (fired, over)]
             rows.append(f"| {text} | `{a}` | " + " | ".join(cells) + " |")
