@@ -106,9 +106,9 @@ static bool run_copy(struct drill *d, const struct offline_node *from, struct of
         printf("Copied %s objects, %s, in %.1f s\n", progress_count(d->copy.objects).text,
                progress_bytes(d->copy.bytes).text, progress_seconds(&d->progress));
     else if (d->copy.defects.len > 0)
-        fprintf(stderr,
-                "%.*stercet restore: the archive has defects; see docs/runbooks/damaged-page.md\n",
-                TC_SLICE_ARGS(tc_buf_slice(&d->copy.defects)));
+        fprintf(stderr, "%.*stercet restore: the archive has defects; see %s\n",
+                TC_SLICE_ARGS(tc_buf_slice(&d->copy.defects)),
+                connect_page("docs/runbooks/damaged-page.md").text);
     else
         fprintf(stderr, "tercet restore: %.*s\n", TC_SLICE_ARGS(tc_buf_slice(&d->copy.why)));
     if (err == TC_EFULL)

@@ -72,8 +72,9 @@ static bool wait_for_catalog(struct recover_job *j) {
     if (damaged.len > 0)
         recovery_error(&reporter,
                        "cannot check all groups and transactions: see "
-                       "docs/runbooks/lost-quorum.md#if-a-table-record-is-damaged. The records of "
+                       "%s#if-a-table-record-is-damaged. The records of "
                        "these tables are damaged: %.*s",
+                       connect_page("docs/runbooks/lost-quorum.md").text,
                        TC_SLICE_ARGS(tc_buf_slice(&damaged)));
     else if (!is_known)
         recovery_error(&reporter, "cannot check for groups that have lost all replicas, because "
@@ -250,7 +251,8 @@ static int update_catalog_after_rollback(struct recover_job *j, size_t fenced) {
         print_next_id(next_id);
     } else if (fenced > 0 && !skips) {
         printf("No ids were skipped, because the system group has no quorum yet: continue with "
-               "docs/runbooks/rolled-back.md\n");
+               "%s\n",
+               connect_page("docs/runbooks/rolled-back.md").text);
     }
     return responds && is_marked && is_recorded && (!skips || next_id != 0) ? 0 : 1;
 }

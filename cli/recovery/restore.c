@@ -268,7 +268,7 @@ static const struct command_option restore_options[] = {
              "eight ports from this one on, or any free ones."},
     {"--config", .value = "FILE", .text = &options.place.config,
      .help = "Restore into the storage node that this file configures. Default, if there is no "
-             "local cluster: /etc/tercet/tercet.conf."},
+             "local cluster: /etc/tercet/tercet.conf. If there are both, give --config or --data."},
     {"--parallel", .flag = &options.place.is_parallel,
      .help = "Load all storage nodes of a local cluster concurrently."},
     {"--part", .value = "I/N", .text = &options.part,
