@@ -58,7 +58,7 @@ def scrape(daemon: dict) -> Snapshot:
     target = f'job="{daemon["daemon"]}",instance="{daemon["node"]}"'
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(f"http://127.0.0.1:{daemon['admin_port']}/metrics", timeout=3) as response:
+        with opener.open(f"http://{daemon.get('host', '127.0.0.1')}:{daemon['admin_port']}/metrics", timeout=3) as response:
             samples = re.findall(r"^(\w+)(?:\{(.*)\})? (\S+)$", response.read().decode(), re.M)
     except OSError:
         return {f"up{{{target}}}": 0}
