@@ -53,16 +53,25 @@ static int list_draining(struct view *v, bool json) {
     return 0;
 }
 
-/* Return true if another node in the same zone could take this node's replicas. */
-static bool has_target_in_zone(const struct view *v, const char *node) {
+/* Return true if the node's replicas can stay in their zone, or if three other zones remain. */
+static bool keeps_zones_apart(const struct view *v, const char *node) {
+    const char *first = NULL, *second = NULL;
     size_t at = groups_node(v->cluster, node);
     if (at == SIZE_MAX)
         return true;
-    for (size_t i = 0; i < v->cluster->storage_count; i++)
-        if (i != at && v->cluster->reports[i] &&
-            strcmp(v->cluster->reports[i]->zone, v->cluster->reports[at]->zone) == 0 &&
-            !records_draining(&v->records, v->cluster->reports[i]->node))
+    for (size_t i = 0; i < v->cluster->storage_count; i++) {
+        const Tercet__Pb__NodeInfoReply *r = v->cluster->reports[i];
+        if (i == at || r == NULL || records_draining(&v->records, r->node))
+            continue;
+        if (strcmp(r->zone, v->cluster->reports[at]->zone) == 0)
             return true;
+        if (first == NULL || strcmp(r->zone, first) == 0)
+            first = r->zone;
+        else if (second == NULL || strcmp(r->zone, second) == 0)
+            second = r->zone;
+        else
+            return true;
+    }
     return false;
 }
 
@@ -88,7 +97,7 @@ static int set_drain_mark(struct view *v, const char *node, bool draining) {
         printf("%s is being drained: %zu replicas to move, %zu of them leaders. Do not remove it "
                "before `tercet drain %s --watch` has finished\n",
                node, h.replicas, h.leads, node);
-    if (draining && !has_target_in_zone(v, node))
+    if (draining && !keeps_zones_apart(v, node))
         fprintf(stderr,
                 "tercet drain: no other storage node in this zone is available. Replicas move to "
                 "other zones if a node there can take them, and a group with two replicas in one "
