@@ -1,6 +1,7 @@
 /* Reads the --config file. All daemons of a machine can share one file: lines below "[storage]"
  * apply only to tercet-storage. */
 #include "daemon/config/config_line.h"
+#include "daemon/config/extra_nodes.h"
 #include "daemon/config/options_private.h"
 #include "daemon/kinds.h"
 
@@ -20,7 +21,9 @@ static const struct {
 struct position {
     const char *path;
     unsigned line_number;
-    const char *section; /* NULL above the first section */
+    const char *section;             /* its kind of daemon; NULL above the first section */
+    const char *node;                /* as given outside the file */
+    bool in_extra_node, in_own_node; /* whose section this is */
 };
 
 /* Return true if the daemon has this option. A NULL daemon matches any program. */
@@ -48,14 +51,17 @@ static void warn_misplaced(struct daemon_options *o, const struct position *at, 
 
 static tc_err begin_section(struct daemon_options *o, struct daemon_config_line line,
                             struct position *at) {
-    if (line.kind != DAEMON_CONFIG_SECTION || daemon_kind_find(line.name) == NULL) {
+    if (line.kind != DAEMON_CONFIG_SECTION ||
+        daemon_kind_find(daemon_section_kind(line.name)) == NULL) {
         tc_buf_printf(&o->problem,
                       "%s:%u: '%s' is not a valid section; use a daemon's name, such as [storage] "
                       "or [router]",
                       at->path, at->line_number, line.name);
         return TC_EINVAL;
     }
-    at->section = line.name;
+    at->section = daemon_section_kind(line.name);
+    at->in_extra_node = daemon_is_extra_node(line.name);
+    at->in_own_node = strcmp(line.name, at->node) == 0;
     return TC_OK;
 }
 
@@ -77,7 +83,8 @@ static tc_err apply_option(struct daemon_options *o, struct daemon_config_line l
                       at->path, at->line_number, line.name);
         return TC_EINVAL;
     }
-    bool in_our_section = section_applies(o, at->section, line.name);
+    bool in_our_section =
+        at->in_extra_node ? at->in_own_node : section_applies(o, at->section, line.name);
     if (f.row != NULL && in_our_section) {
         char where[512];
         snprintf(where, sizeof where, "%s:%u", at->path, at->line_number);
@@ -90,7 +97,8 @@ static tc_err apply_option(struct daemon_options *o, struct daemon_config_line l
 }
 
 static tc_err apply_lines(struct daemon_options *o, const char *path, char *text) {
-    struct position at = {.path = path};
+    struct position at = {.path = path, .node = daemon_options_string(o, "node")};
+    bool has_own_data = false;
     while (*text) {
         char *next = text + daemon_config_line_bytes(text);
         struct daemon_config_line line = daemon_config_line_parse(text);
@@ -99,7 +107,16 @@ static tc_err apply_lines(struct daemon_options *o, const char *path, char *text
             TC_TRY(begin_section(o, line, &at));
         else if (line.kind != DAEMON_CONFIG_BLANK)
             TC_TRY(apply_option(o, line, &at));
+        has_own_data |= at.in_own_node && strcmp(line.name, "data") == 0;
         text = next;
+    }
+    /* The node would otherwise open the directory of the machine's first storage node. */
+    if (daemon_is_extra_node(at.node) && !has_own_data) {
+        tc_buf_printf(
+            &o->problem,
+            "%s has no section [%s] that sets `data`; if the node was drained, disable its service",
+            path, at.node);
+        return TC_EINVAL;
     }
     return TC_OK;
 }

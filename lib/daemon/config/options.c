@@ -148,8 +148,7 @@ static tc_err parse_flag(struct daemon_options *o, int argc, char **argv, int *a
     return TC_OK;
 }
 
-/* With config_only, apply only --config, which must be known before the other sources are applied.
- */
+/* With config_only, apply only --config and --node, which select the lines of the file. */
 static tc_err apply_flags(struct daemon_options *o, int argc, char **argv, const char *const *verbs,
                           bool config_only) {
     for (int i = 1; i < argc; i++) {
@@ -158,7 +157,7 @@ static tc_err apply_flags(struct daemon_options *o, int argc, char **argv, const
         struct daemon__found f = {0};
         const char *text = NULL;
         TC_TRY(parse_flag(o, argc, argv, &i, &f, &text));
-        if (!config_only || strcmp(f.row->name, "config") == 0)
+        if (!config_only || strcmp(f.row->name, "config") == 0 || strcmp(f.row->name, "node") == 0)
             TC_TRY(daemon__option_take(o, f, text, "command line"));
     }
     return TC_OK;

@@ -10,6 +10,7 @@ int main(void) {
         cmocka_unit_test(test_options_alias_is_listed_as_deprecated),
         cmocka_unit_test(test_config_syntax_variants),
         cmocka_unit_test(test_config_shared_by_daemons),
+        cmocka_unit_test(test_config_extra_nodes),
         cmocka_unit_test(test_config_misplaced_option),
         cmocka_unit_test(test_config_rejects_invalid_files),
         cmocka_unit_test(test_cgroup_limits),

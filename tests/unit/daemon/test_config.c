@@ -12,12 +12,14 @@
 #define CONFIG_OPTIONS(X)                                                                          \
     X(STRING, config, "", 0, 4096, "file", "further options")                                      \
     X(STRING, data, "", 0, 64, "directory", "files")                                               \
+    X(STRING, node, "", 0, 64, "name", "this node")                                                \
     X(BOOL, fast, "false", 0, 0, "", "skip nothing")                                               \
     X(ADDRS, memds, "", 1, 3, "host:port,...", "whom to ask")
 
 DAEMON_OPTIONS(config_options, "Test", CONFIG_OPTIONS)
 
 static const char *daemon_of_file;
+static char node_flag[32] = "--node=";
 
 static const char *problem(struct daemon_options *o) {
     tc_buf_append_u8(&o->problem, 0);
@@ -27,13 +29,13 @@ static const char *problem(struct daemon_options *o) {
 static tc_err parse(const char *text, size_t len, struct daemon_options *o,
                     struct config_options *v) {
     char path[] = "/tmp/tercet-config-XXXXXX", program[] = "prog", flag[] = "--config";
-    char *argv[] = {program, flag, path, NULL};
+    char *argv[] = {program, flag, path, node_flag, NULL};
     int fd = mkstemp(path);
     assert_true(fd >= 0 && write(fd, text, len) == (ssize_t)len);
     close(fd);
     *o = (struct daemon_options){.daemon = daemon_of_file};
     daemon_options_add(o, config_options_table(), v);
-    tc_err err = daemon_options_parse(o, 3, argv, NULL, NULL);
+    tc_err err = daemon_options_parse(o, 4, argv, NULL, NULL);
     unlink(path);
     return err;
 }
@@ -86,6 +88,24 @@ void test_config_shared_by_daemons(void **state) {
     assert_int_equal(parse("[storage]\nhtpt-listen = x\n", 26, &o, &v), TC_EINVAL);
     assert_non_null(strstr(problem(&o), ":2: 'htpt-listen' is not a known option"));
     daemon_options_deinit(&o);
+}
+
+void test_config_extra_nodes(void **state) {
+    (void)state;
+    const char text[] = "[storage]\nnode = storage-a\nmemds = a:1,b:2\nfast = 1\ndata = /srv/a\n"
+                        "[storage-extra1]\ndata = /srv/extra\n[storage-extra2]\nfast = 0\n";
+    struct daemon_options o;
+    struct config_options v;
+    daemon_of_file = "storage";
+    reads(text, "/srv/a", "b:2");
+    snprintf(node_flag, sizeof node_flag, "--node=storage-extra1");
+    reads(text, "/srv/extra", "b:2");
+    snprintf(node_flag, sizeof node_flag, "--node=storage-extra2");
+    assert_int_equal(parse(text, strlen(text), &o, &v), TC_EINVAL);
+    assert_non_null(strstr(problem(&o), "no section [storage-extra2] that sets `data`"));
+    daemon_options_deinit(&o);
+    snprintf(node_flag, sizeof node_flag, "--node=");
+    daemon_of_file = NULL;
 }
 
 /* Expect this warning, or none if expected is NULL. */

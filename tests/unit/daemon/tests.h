@@ -17,6 +17,7 @@ void test_options_alias_sets_its_target(void **state);
 void test_options_alias_is_listed_as_deprecated(void **state);
 void test_config_syntax_variants(void **state);
 void test_config_shared_by_daemons(void **state);
+void test_config_extra_nodes(void **state);
 void test_config_misplaced_option(void **state);
 void test_config_rejects_invalid_files(void **state);
 void test_cgroup_limits(void **state);
