@@ -166,7 +166,23 @@ static struct tc_slice updated_comment(const struct merge *m, struct tc_slice te
     return text;
 }
 
+/* A section that is no longer generated keeps its header only for the operator's own settings. */
+static bool is_section_removed(const struct merge *m, const char *section) {
+    if (find_section_end(&m->next, section) || !find_section_end(&m->base, section))
+        return false;
+    for (size_t i = 0; i < m->current.count; i++) {
+        const struct config_entry *e = &m->current.entries[i];
+        if (e->line.kind == DAEMON_CONFIG_OPTION && strcmp(e->section, section) == 0 &&
+            (e != find_option(&m->current, section, e->line.name) ||
+             !is_same_value(e, find_option(&m->base, section, e->line.name))))
+            return false;
+    }
+    return true;
+}
+
 static void merge_line(struct merge *m, const struct config_entry *e) {
+    if (e->line.kind == DAEMON_CONFIG_SECTION && is_section_removed(m, e->section))
+        return;
     const struct config_entry *chosen =
         e == find_option(&m->current, e->section, e->line.name) ? choose_line(m, e) : e;
     if (chosen)

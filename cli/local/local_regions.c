@@ -127,5 +127,6 @@ bool local_regions_prepare(const struct layout *l) {
     if (!files_exists(directory, "ca.crt") &&
         certificates_create_authority(directory, name) != TC_OK)
         return false;
-    return certificates_issue(directory, directory, name, CERTIFICATES_REGION) == TC_OK;
+    return certificates_issue(directory, directory, name, /* balancer= */ NULL,
+                              CERTIFICATES_REGION) == TC_OK;
 }

@@ -1,5 +1,6 @@
 #include "restore_place.h"
 
+#include "cli/common/config_text.h"
 #include "cli/common/connect.h"
 #include "cli/common/files.h"
 #include "cli/common/root_key.h"
@@ -8,6 +9,7 @@
 #include "cli/local/local_root_key.h"
 #include "cluster/admin/cluster.h"
 #include "cluster/admin/directory.h"
+#include "daemon/config/extra_nodes.h"
 #include "daemon/daemon.h"
 #include "engine/store/store_import.h"
 #include "env/posix/posix.h"
@@ -184,7 +186,7 @@ static bool is_cluster_stopped(const char *config) {
         fprintf(stderr, "The cluster is still running, so nothing was done. To continue with the "
                         "surviving disks, use `tercet recover`.\n"
                         "If all data is lost, stop the storage nodes on every machine first:  "
-                        "systemctl stop tercet@storage\n");
+                        "systemctl stop 'tercet@storage*'\n");
     cluster_close(&c);
     return responded == 0;
 }
@@ -228,6 +230,23 @@ static bool read_config(const char *config, struct restore_place *ret) {
     return read;
 }
 
+/* The extra nodes get their replicas from the restored one, so they must start empty. */
+static bool are_extra_nodes_empty(const char *config, bool *ret_has_extra_nodes) {
+    struct tc_buf text = {0};
+    struct config_text parsed;
+    bool are_empty = files_read(config[0] == '/' ? "" : ".", config, &text) == TC_OK;
+    config_text_parse(files_text(&text), &parsed);
+    *ret_has_extra_nodes = false;
+    for (size_t i = 0; i < DAEMON_EXTRA_NODES && are_empty; i++) {
+        const char *data = config_text_value(&parsed, daemon_extra_node(i), "data");
+        *ret_has_extra_nodes |= data != NULL;
+        are_empty = data == NULL || is_empty_or_resumable(data, daemon_extra_node(i));
+    }
+    config_text_deinit(&parsed);
+    tc_buf_deinit(&text);
+    return are_empty;
+}
+
 static void warn_ignored(const char *option, const char *config) {
     fprintf(stderr, "tercet restore: warning: %s is ignored, because %s configures the node\n",
             option, config);
@@ -236,6 +255,7 @@ static void warn_ignored(const char *option, const char *config) {
 static bool find_machine(const char *config, const struct restore_place_options *o,
                          struct restore_place *ret) {
     const struct restore_node *n = &ret->nodes[0];
+    bool has_extra_nodes = false;
     if (o->is_parallel) {
         fprintf(stderr, "tercet restore: --parallel is for a local cluster; give each machine its "
                         "own --part\n");
@@ -247,6 +267,7 @@ static bool find_machine(const char *config, const struct restore_place_options 
         warn_ignored("--port", config);
     if (!read_config(config, ret) || !same_archive(o->archive, ret->archive, config) ||
         !is_cluster_stopped(config) || !is_empty_or_resumable(n->directory, n->name) ||
+        !are_extra_nodes_empty(config, &has_extra_nodes) ||
         !cli_root_key_open(o->root_key, config, /* local_directory= */ NULL, &ret->root_key) ||
         !files_create_as_owner(n->directory))
         return false;
@@ -257,11 +278,12 @@ static bool find_machine(const char *config, const struct restore_place_options 
                 config);
     snprintf(ret->next, sizeof ret->next,
              "    systemctl start tercet@storage tercet@autoadmin tercet@memds tercet@router "
-             "tercet@streams tercet@trigger\n\n"
+             "tercet@streams tercet@trigger%s\n\n"
              "Start autoadmin, memds, streams and trigger only where they ran before.\n"
              "Once the cluster serves, do the same on any other machines, with empty disks.\n"
              "If any memds or router still runs, first stop all of them: their caches are newer "
-             "than the restore point.");
+             "than the restore point.",
+             has_extra_nodes ? " tercet@storage-extra1 tercet@storage-extra2" : "");
     return true;
 }
 

@@ -171,28 +171,37 @@ bool certificates_exist(const char *machine, enum certificates_holder holder) {
            files_exists(machine, holders[holder].cert);
 }
 
-tc_err certificates_issue(const char *directory, const char *to, const char *host,
-                          enum certificates_holder holder) {
-    const struct holder *h = &holders[holder];
-    struct pair authority = {0}, p = {0};
+static void append_name(const char *host, struct tc_buf *names) {
     struct in6_addr address;
-    char names[512], subject[SUBJECT_BYTES];
     bool is_address =
         inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1;
-    if (holder == CERTIFICATES_REGION)
-        snprintf(names, sizeof names,
-                 "DNS:%s" RPC_REGION_DNS_SUFFIX ",URI:" RPC_REGION_URI_PREFIX "%s", host, host);
-    else
-        snprintf(names, sizeof names, "%s:%s,DNS:localhost,IP:127.0.0.1,IP:::1%s",
-                 is_address ? "IP" : "DNS", host, h->role_name);
+    tc_buf_printf(names, "%s:%s,", is_address ? "IP" : "DNS", host);
+}
+
+tc_err certificates_issue(const char *directory, const char *to, const char *host,
+                          const struct balancer *balancer, enum certificates_holder holder) {
+    const struct holder *h = &holders[holder];
+    struct pair authority = {0}, p = {0};
+    struct tc_buf names = {0};
+    char subject[SUBJECT_BYTES];
+    if (holder == CERTIFICATES_REGION) {
+        tc_buf_printf(&names, "DNS:%s" RPC_REGION_DNS_SUFFIX ",URI:" RPC_REGION_URI_PREFIX "%s",
+                      host, host);
+    } else {
+        append_name(host, &names);
+        for (size_t i = 0; balancer && i < balancer->count; i++)
+            append_name(balancer->addresses[i].host, &names);
+        tc_buf_printf(&names, "DNS:localhost,IP:127.0.0.1,IP:::1%s", h->role_name);
+    }
     snprintf(subject, sizeof subject, "%.64s", host);
     tc_err err = load_authority(directory, "ca.key", &authority);
     if (err == TC_OK)
-        err = generate_pair(&p, &authority, subject, names);
+        err = generate_pair(&p, &authority, subject, files_text(&names));
     if (err == TC_OK)
         err = save_key(to, h->key, p.key);
     if (err == TC_OK)
         err = save_cert(to, h->cert, TC_SLICE_EMPTY, p.cert);
+    tc_buf_deinit(&names);
     pair_deinit(&authority);
     pair_deinit(&p);
     return err;

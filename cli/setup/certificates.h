@@ -10,6 +10,7 @@
 #ifndef TC_CLI_SETUP_CERTIFICATES_H
 #define TC_CLI_SETUP_CERTIFICATES_H
 
+#include "balancer.h"
 #include "base/err.h"
 
 #include <stdbool.h>
@@ -30,9 +31,11 @@ enum certificates_holder {
 
 TC_MUST_USE tc_err certificates_create_authority(const char *directory, const char *cluster);
 /* Write a new key and certificate into the directory `to`. The certificate is valid for localhost
- * and for `host`, which is an address or a name. For CERTIFICATES_REGION, `host` is the name of the
- * region, and the certificate is valid for nothing else. */
+ * and for `host`, which is an address or a name, and for `balancer` unless it is NULL. For
+ * CERTIFICATES_REGION, `host` is the name of the region, and the certificate is valid for nothing
+ * else. */
 TC_MUST_USE tc_err certificates_issue(const char *directory, const char *to, const char *host,
+                                      const struct balancer *balancer,
                                       enum certificates_holder holder);
 bool certificates_exist(const char *machine, enum certificates_holder holder);
 /* Return true if the certificate in the directory `machine` was signed by the current signing

@@ -13,15 +13,9 @@ struct selection {
 };
 
 static tc_err renew_certificates(const struct selection *s) {
-    char machine[PLAN_PATH_BYTES];
-    for (size_t i = s->first; i < s->end; i++) {
-        plan_machine_directory(&s->plan, i, machine);
-        for (enum certificates_holder h = 0; h < CERTIFICATES_HOLDERS; h++) {
-            const char *name = plan_certificate_name(&s->plan, i, h);
-            if (name)
-                TC_TRY(certificates_issue(s->plan.directory, machine, name, h));
-        }
-    }
+    for (size_t i = s->first; i < s->end; i++)
+        for (enum certificates_holder h = 0; h < CERTIFICATES_HOLDERS; h++)
+            TC_TRY(plan_issue_certificate(&s->plan, i, h));
     return TC_OK;
 }
 

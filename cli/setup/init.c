@@ -20,10 +20,10 @@ enum {
 
 struct arguments {
     const char *directory, *remove, *cluster, *archive, *s3_credentials, *buckets, *allowed_buckets;
-    const char *region, *root_key;
+    const char *region, *root_key, *load_balancer, *admin_ports;
     char *const *machines;
     size_t machine_count;
-    bool separate_roles, streams, console, no_encryption;
+    bool separate_roles, streams, console, no_encryption, remove_extra_nodes;
 };
 
 static struct arguments options;
@@ -53,6 +53,9 @@ static bool check_options(const struct arguments *a) {
                            "--region takes " REGION_NAME_RULE) &&
            check_or_report(!a->root_key || (a->root_key[0] && is_plain(a->root_key)),
                            "--root-key takes URLs such as file:root.key, without quotes or #") &&
+           check_or_report(!a->admin_ports || strcmp(a->admin_ports, "loopback") == 0 ||
+                               strcmp(a->admin_ports, "network") == 0,
+                           "--admin-ports must be loopback or network") &&
            check_or_report(!a->archive || is_url(a->archive, "s3://"),
                            "--archive must be s3://BUCKET/PREFIX?endpoint=URL or dir:PATH") &&
            check_or_report(!a->buckets || is_url(a->buckets, "s3:?"),
@@ -86,10 +89,15 @@ static void warn_of_changes(const struct arguments *a, const struct plan *existi
                 "cluster\ncannot be renamed while it is running. Stop all daemons before you start "
                 "any with the new name.\n\n",
                 existing->cluster, a->cluster);
+    if (a->load_balancer && a->load_balancer[0] && existing->balancer.count == 0)
+        fprintf(stderr, "tercet init: warning: release 1cac357 and older ones reject the setting "
+                        "for the load balancer.\nBefore a rollback to one of them, run this "
+                        "command with --load-balancer ''.\n\n");
     if (a->archive && strcmp(a->archive, existing->archive) != 0)
         fprintf(stderr, "tercet init: warning: the archive is not moved. If the archive's objects "
                         "are not at the new URL yet,\nfirst stop the archivers and copy the "
-                        "objects there. Otherwise the cluster loses its backups.\n\n");
+                        "objects there. Otherwise the cluster loses its backups.\n"
+                        "See docs/operating/scaling.md#move-the-archive-to-s3.\n\n");
 }
 
 static void set_buckets(const struct arguments *a, bool is_new_cluster, struct plan *p) {
@@ -120,19 +128,38 @@ static bool set_region(const char *region, struct plan *p) {
     return true;
 }
 
+static bool change_machines(const struct arguments *a, struct plan *p) {
+    if (!check_or_report(
+            !a->remove_extra_nodes || plan_zone_count(p) >= PLAN_ZONES_MIN,
+            "add and start machines in two more zones before you use --remove-extra-nodes"))
+        return false;
+    if (a->remove && !plan_remove(p, a->remove))
+        return false;
+    bool was_empty = p->count == 0;
+    for (size_t i = 0; i < a->machine_count; i++)
+        if (!plan_add(p, a->machines[i]))
+            return false;
+    p->has_extra_nodes = was_empty ? p->count == 1 : p->has_extra_nodes && !a->remove_extra_nodes;
+    return check_or_report(
+        p->count == 1 || plan_zone_count(p) >= PLAN_ZONES_MIN,
+        "a cluster has either one machine, or machines in three zones at least, like a=10.0.0.1 "
+        "b=10.0.0.2 c=10.0.0.3, because one of two zones would hold a majority of the replicas");
+}
+
 static bool change_plan(const struct arguments *a, struct plan *p) {
     bool is_new_cluster = p->count == 0;
     if (a->region && !set_region(a->region, p))
         return false;
-    if (a->remove && !plan_remove(p, a->remove))
+    if (!change_machines(a, p))
         return false;
-    for (size_t i = 0; i < a->machine_count; i++)
-        if (!plan_add(p, a->machines[i]))
-            return false;
+    if (a->admin_ports)
+        p->has_open_admin_ports = strcmp(a->admin_ports, "network") == 0;
     warn_of_unwritable("--archive", a->archive);
     warn_of_unwritable("--buckets", a->buckets);
     if (!is_new_cluster)
         warn_of_changes(a, p);
+    if (a->load_balancer && !plan_set_load_balancer(p, a->load_balancer))
+        return false;
     if (a->cluster)
         snprintf(p->cluster, sizeof p->cluster, "%s", a->cluster);
     if (a->archive)
@@ -141,11 +168,7 @@ static bool change_plan(const struct arguments *a, struct plan *p) {
     p->has_streams |= a->streams || is_new_cluster;
     p->has_console |= a->console || is_new_cluster;
     return check_or_report(!a->allowed_buckets || p->buckets[0],
-                           "--allowed-buckets needs --buckets") &&
-           check_or_report(
-               plan_zone_count(p) >= PLAN_ZONES_MIN,
-               "name machines in three zones at least, like a=10.0.0.1 b=10.0.0.2 c=10.0.0.3, "
-               "because no two replicas of an item share a zone");
+                           "--allowed-buckets needs --buckets");
 }
 
 /* Only the one profile is copied, because the file may also hold a person's other keys. */
@@ -239,6 +262,17 @@ static int run_init(const struct command_call *call) {
 static const struct command_option init_option_table[] = {
     {"--remove", .value = "HOST", .list = &removed_hosts, .max = COMMAND_LIST_MAX,
      .help = "Remove one machine that is lost or has been drained with `tercet drain`."},
+    {"--remove-extra-nodes", .flag = &options.remove_extra_nodes,
+     .help = "Finish growing from one machine: print the commands that move the replicas of its "
+             "two extra storage nodes to the other machines."},
+    {"--load-balancer", .value = "LIST", .text = &options.load_balancer,
+     .help = "Addresses of the load balancer: HOST[:PORT],... with the default port 443. The "
+             "routers' certificates get these names, the canaries probe them, and DIRECTORY gets a "
+             "haproxy.cfg. An empty list removes the load balancer."},
+    {"--admin-ports", .value = "WHERE", .text = &options.admin_ports,
+     .help =
+         "Where the admin ports listen: loopback, or network for a Prometheus on another machine. "
+         "They have no authentication, so network needs a firewall. Default: loopback."},
     {"--cluster", .value = "NAME", .text = &options.cluster,
      .help = "Name of the cluster. Daemons of other clusters are rejected. Default: tercet."},
     {"--region", .value = "NAME", .text = &options.region,
@@ -282,14 +316,15 @@ static const struct command_option init_option_table[] = {
 
 const struct command init_command = {
     .name = "init",
-    .summary = "Create the certificates and configuration for a multi-machine cluster.",
+    .summary = "Create the certificates and configuration for a production cluster.",
     .usage = "init DIRECTORY [ZONE=HOST]... [options]",
     .description =
         "Write a directory for each machine, with its certificates and its tercet.conf, "
         "and print the commands that install and start it. DIRECTORY also holds the key "
         "of the certificate authority, the root key and the clients' access key, so keep it safe.\n"
         "\n"
-        "A cluster needs three zones, for the three replicas of each item. HOST is the "
+        "Name machines in three zones, for the three replicas of each item, or a single machine, "
+        "which then holds all three. HOST is the "
         "address or name at which clients and the other machines reach the machine.\n"
         "\n"
         "Run the command again to add or remove machines. It keeps your edits to the "

@@ -1,10 +1,12 @@
 #include "init_config.h"
 
 #include "cli/common/config_text.h"
+#include "daemon/config/extra_nodes.h"
 #include "init_root_key.h"
 
 enum {
     LIST_ADDRESSES_MAX = 16,
+    EXTRA_PORT_STEP = 20, /* each of up to 16 stores takes a port */
 };
 
 /* The order of the sections in the file. */
@@ -38,6 +40,20 @@ static void append_list(const struct plan *p, const char *option, enum daemon_id
     append_list_from(p, 0, option, of, daemon_kinds[of].rpc_port, text);
 }
 
+static unsigned extra_node_port(size_t index) {
+    return daemon_kinds[DAEMON_STORAGE].rpc_port + (unsigned)(index + 1) * EXTRA_PORT_STEP;
+}
+
+/* One storage node in each of three zones is enough, because each one knows the others. */
+static void append_storage_list(const struct plan *p, struct tc_buf *text) {
+    append_list_from(p, 0, "storage", DAEMON_MEMDS, daemon_kinds[DAEMON_STORAGE].rpc_port, text);
+    for (size_t i = 0; p->count == 1 && i < DAEMON_EXTRA_NODES; i++) {
+        text->data[text->len - 1] = ','; /* continue the line */
+        init_config_address(p->machines[0].host, extra_node_port(i), text);
+        tc_buf_append_str(text, "\n");
+    }
+}
+
 static void append_url(const struct plan *p, const char *option, const char *url,
                        struct tc_buf *text) {
     tc_buf_printf(text, "%s = %s", option, url);
@@ -56,6 +72,8 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
     for (size_t i = 0; i < DAEMON_KIND_COUNT; i++)
         if (plan_runs(p, at, sections[i]))
             tc_buf_printf(text, " tercet@%s", daemon_kinds[sections[i]].name);
+    for (size_t i = 0; i < plan_extra_node_count(p, at); i++)
+        tc_buf_printf(text, " tercet@%s", daemon_extra_node(i));
     tc_buf_printf(text,
                   "\n# Lines above the first section are for all daemons.\n\n"
                   "cluster = %s\nzone = %s\n"
@@ -67,8 +85,7 @@ static void append_head(const struct plan *p, size_t at, struct tc_buf *text) {
     append_list(p, "memds", DAEMON_MEMDS, text);
     append_list(p, "peers", DAEMON_MEMDS, text);
     append_list(p, "gac", DAEMON_GAC, text);
-    /* One storage node per zone is enough, because each one knows the others. */
-    append_list_from(p, 0, "storage", DAEMON_MEMDS, daemon_kinds[DAEMON_STORAGE].rpc_port, text);
+    append_storage_list(p, text);
     /* A canary probes the routers of its own block of machines, so every router is probed. */
     append_list_from(p, at - at % LIST_ADDRESSES_MAX, "routers", DAEMON_ROUTER, INIT_PORT_HTTP,
                      text);
@@ -101,10 +118,13 @@ static void append_section_head(const struct plan_machine *m, const struct daemo
     tc_buf_printf(text, "\n[%s]\nnode = %s-%s", kind->name, kind->name, m->zone);
     if (m->number > 1)
         tc_buf_printf(text, "%u", m->number);
-    tc_buf_append_str(text, "\nrpc-listen = ");
-    init_config_address(listen_host(m), kind->rpc_port, text);
-    tc_buf_printf(text, "\nadmin-listen = 127.0.0.1:%d\n",
-                  kind->rpc_port + DAEMON_ADMIN_PORT_OFFSET);
+    tc_buf_append_str(text, "\n");
+}
+
+static void append_ports(const struct plan *p, size_t at, unsigned rpc_port, struct tc_buf *text) {
+    append_address("rpc-listen", listen_host(&p->machines[at]), rpc_port, text);
+    append_address("admin-listen", p->has_open_admin_ports ? "0.0.0.0" : "127.0.0.1",
+                   rpc_port + DAEMON_ADMIN_PORT_OFFSET, text);
 }
 
 static void append_router(const struct plan *p, struct tc_buf *text) {
@@ -125,6 +145,11 @@ static void append_canary(const struct plan *p, struct tc_buf *text) {
                   "https = true\nhttps-ca = /etc/tercet/ca.crt\naccess-key = %s\nsecret-key = %s\n",
                   has_roles ? PLAN_CANARY_ACCESS_KEY : p->access_key,
                   has_roles ? p->canary_secret_key : p->secret_key);
+    for (size_t i = 0; i < p->balancer.count; i++) {
+        tc_buf_append_str(text, i == 0 ? "load-balancer = " : "");
+        init_config_address(p->balancer.addresses[i].host, p->balancer.addresses[i].port, text);
+        tc_buf_append_str(text, i + 1 < p->balancer.count ? "," : "\n");
+    }
 }
 
 static void append_replicator(const struct plan_machine *m, struct tc_buf *text) {
@@ -142,6 +167,7 @@ static void append_section(const struct plan *p, size_t at, enum daemon_id id,
                            struct tc_buf *text) {
     const struct daemon_kind *kind = &daemon_kinds[id];
     append_section_head(&p->machines[at], kind, text);
+    append_ports(p, at, kind->rpc_port, text);
     if (kind->needs & DAEMON_NEEDS_DISK)
         tc_buf_printf(text, "data = /var/lib/tercet/%s\n", kind->name);
     if (id == DAEMON_STORAGE) {
@@ -154,7 +180,8 @@ static void append_section(const struct plan *p, size_t at, enum daemon_id id,
         append_canary(p, text);
     } else if (id == DAEMON_CONSOLE) {
         tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
-                                "daemons-file = /etc/tercet/daemons\n");
+                                "daemons-file = /etc/tercet/daemons\n"
+                                "credentials-file = /etc/tercet/credentials\n");
     } else if (id == DAEMON_TRIGGER) {
         tc_buf_append_str(text, "https = true\nhttps-ca = /etc/tercet/ca.crt\n"
                                 "credentials-file = /etc/tercet/credentials\n");
@@ -164,9 +191,19 @@ static void append_section(const struct plan *p, size_t at, enum daemon_id id,
                       kind->certificate_role, kind->certificate_role);
 }
 
+static void append_extra_node(const struct plan *p, size_t at, size_t index, struct tc_buf *text) {
+    const char *node = daemon_extra_node(index);
+    tc_buf_printf(text, "\n[%s]\nnode = %s\nzone = %s\n", node, node, daemon_extra_zone(index));
+    append_ports(p, at, extra_node_port(index), text);
+    tc_buf_printf(text, "data = /var/lib/tercet/%s\n", node);
+    append_address("rpc-advertise", p->machines[at].host, extra_node_port(index), text);
+}
+
 void init_config_text(const struct plan *p, size_t at, struct tc_buf *ret_text) {
     append_head(p, at, ret_text);
     for (size_t i = 0; i < DAEMON_KIND_COUNT; i++)
         if (plan_runs(p, at, sections[i]))
             append_section(p, at, sections[i], ret_text);
+    for (size_t i = 0; i < plan_extra_node_count(p, at); i++)
+        append_extra_node(p, at, i, ret_text);
 }

@@ -4,10 +4,10 @@
 #include "cli/common/files.h"
 #include "cluster/admin/directory.h"
 #include "init_config.h"
+#include "init_lists.h"
 #include "init_root_key.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 struct texts {
     struct tc_buf base, next, current, merged, conflicts;
@@ -77,6 +77,21 @@ static tc_err write_credentials(const struct plan *previous, const struct plan *
     return files_replace(directory, "credentials", tc_slice_str(line), /* owner= */ NULL);
 }
 
+static bool needs_new_names(const struct plan *previous, const struct plan *p,
+                            const char *directory) {
+    const enum certificates_holder holder = plan_https_holder(p);
+    if (strcmp(previous->load_balancer, p->load_balancer) == 0 ||
+        !certificates_exist(directory, holder))
+        return false;
+    if (certificates_is_current(p->directory, directory, holder))
+        return true;
+    fprintf(stderr,
+            "tercet init: warning: the router's certificate in %s is from another authority, so it "
+            "is kept.\nMake sure that it has the names of the load balancer.\n\n",
+            directory);
+    return false;
+}
+
 static tc_err write_machine(const struct plan *previous, const struct plan *p, size_t at,
                             struct init_machine *ret) {
     char directory[PLAN_PATH_BYTES];
@@ -84,11 +99,12 @@ static tc_err write_machine(const struct plan *previous, const struct plan *p, s
     plan_machine_directory(p, at, directory);
     ret->is_new = plan_find(previous, p->machines[at].host) == SIZE_MAX;
     TC_TRY(make_directory(directory));
+    ret->has_new_names = !ret->is_new && needs_new_names(previous, p, directory);
     for (enum certificates_holder h = 0; h < CERTIFICATES_HOLDERS; h++) {
-        const char *name = plan_certificate_name(p, at, h);
-        bool is_new = ret->is_new || (h == CERTIFICATES_REGION && previous->region[0] == '\0');
-        if (name && (is_new || !certificates_exist(directory, h)))
-            TC_TRY(certificates_issue(p->directory, directory, name, h));
+        bool is_new = ret->is_new || (h == CERTIFICATES_REGION && previous->region[0] == '\0') ||
+                      (h == plan_https_holder(p) && ret->has_new_names);
+        if (is_new || !certificates_exist(directory, h))
+            TC_TRY(plan_issue_certificate(p, at, h));
     }
     if (ret->is_new || !files_exists(directory, "ca.crt"))
         TC_TRY(files_copy(p->directory, directory, "ca.crt"));
@@ -102,42 +118,6 @@ static tc_err write_machine(const struct plan *previous, const struct plan *p, s
     return err;
 }
 
-static void append_daemons(const struct plan_machine *m, const struct config_text *config,
-                           struct tc_buf *list) {
-    const char *daemon;
-    for (size_t position = 0; (daemon = config_text_next_daemon(config, &position)) != NULL;) {
-        const char *listen = config_text_value(config, daemon, "rpc-listen");
-        const char *port = listen ? strrchr(listen, ':') : NULL;
-        if (port == NULL) {
-            fprintf(stderr,
-                    "tercet init: warning: `tercet status` cannot check the %s on %s until its "
-                    "section sets rpc-listen\n",
-                    daemon, m->host);
-            continue;
-        }
-        tc_buf_printf(list, "%s %s %s ", daemon, config_text_value(config, daemon, "node"),
-                      m->zone);
-        init_config_address(m->host, strtoul(port + 1, NULL, 10), list);
-        tc_buf_append_str(list, "\n");
-    }
-}
-
-static tc_err write_daemon_lists(const struct plan *p, const struct init_machine *machines) {
-    char directory[PLAN_PATH_BYTES];
-    struct tc_buf list = {0};
-    tc_err err = TC_OK;
-    tc_buf_append_str(&list, "# The daemons that `tercet status` expects: role, node, zone and RPC "
-                             "address.\n# Written by `tercet init`.\n");
-    for (size_t i = 0; i < p->count; i++)
-        append_daemons(&p->machines[i], &machines[i].after, &list);
-    for (size_t i = 0; i < p->count && err == TC_OK; i++) {
-        plan_machine_directory(p, i, directory);
-        err = files_replace(directory, "daemons", tc_buf_slice(&list), /* owner= */ NULL);
-    }
-    tc_buf_deinit(&list);
-    return err;
-}
-
 tc_err init_files_write(const struct plan *previous, const struct plan *p,
                         struct init_machine *ret_machines) {
     TC_TRY(make_directory(p->directory));
@@ -145,5 +125,5 @@ tc_err init_files_write(const struct plan *previous, const struct plan *p,
         TC_TRY(certificates_create_authority(p->directory, p->cluster));
     for (size_t i = 0; i < p->count; i++)
         TC_TRY(write_machine(previous, p, i, &ret_machines[i]));
-    return write_daemon_lists(p, ret_machines);
+    return init_lists_write(p, ret_machines);
 }

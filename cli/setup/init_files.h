@@ -3,8 +3,9 @@
  *   DIRECTORY/HOST/tercet.conf     merged with the operator's edits (config_text.h)
  *                  credentials     the clients' access keys; written once
  *                  node.crt, node.key, ca.crt, s3-credentials
- *                  daemons         every daemon of the cluster, for `tercet status`
  *   DIRECTORY/.generated/HOST      the tercet.conf as last generated, without edits
+ *
+ * init_lists.h describes the other files.
  */
 #ifndef TC_CLI_SETUP_INIT_FILES_H
 #define TC_CLI_SETUP_INIT_FILES_H
@@ -16,6 +17,7 @@
 /* What `tercet init` has written for one machine. */
 struct init_machine {
     bool is_new;
+    bool has_new_names;        /* its router's certificate was reissued for the load balancer */
     struct config_text before; /* its tercet.conf; empty if there was none */
     struct config_text after;
 };

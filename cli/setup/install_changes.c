@@ -2,6 +2,7 @@
 
 #include "cli/common/config_text.h"
 #include "cli/common/files.h"
+#include "daemon/config/extra_nodes.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -72,12 +73,14 @@ void install_print_changes(const char *before, const char *after) {
     config_text_parse(after, &new);
     printf("tercet.conf has changed. `tercet status` lists the daemons that need a restart.\n");
     const char *daemon;
-    for (size_t position = 0; (daemon = config_text_next_daemon(&old, &position)) != NULL;)
-        if (config_text_value(&new, daemon, "node") == NULL)
-            printf(
-                "tercet.conf does not give this machine the role %s: run `systemctl disable --now "
-                "tercet@%s`.\n",
-                daemon, daemon);
+    for (size_t position = 0; (daemon = config_text_next_daemon(&old, &position)) != NULL;) {
+        if (config_text_value(&new, daemon, "node") != NULL)
+            continue;
+        printf("tercet.conf does not give this machine the role %s: ", daemon);
+        if (daemon_is_extra_node(daemon))
+            printf("if it is still running, wait for `tercet drain %s --watch`, and then ", daemon);
+        printf("run `systemctl disable --now tercet@%s`.\n", daemon);
+    }
     config_text_deinit(&old);
     config_text_deinit(&new);
 }

@@ -2,6 +2,7 @@
 
 #include "cli/common/config_text.h"
 #include "cli/common/files.h"
+#include "daemon/config/extra_nodes.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -66,6 +67,10 @@ static bool is_mistyped_address(const char *host) {
     return strspn(host, "0123456789.") == strlen(host) && inet_aton(host, &address) == 0;
 }
 
+static bool is_extra_zone(const char *zone) {
+    return strcmp(zone, daemon_extra_zone(0)) == 0 || strcmp(zone, daemon_extra_zone(1)) == 0;
+}
+
 bool plan_add(struct plan *p, const char *text) {
     struct plan_machine m = {0};
     if (!parse_machine(text, &m))
@@ -81,6 +86,10 @@ bool plan_add(struct plan *p, const char *text) {
             fprintf(stderr, "tercet init: %s is in zone %s already\n", m.host,
                     p->machines[known].zone);
         return same_zone;
+    }
+    if (is_extra_zone(m.zone) && highest_number(p->machines, p->count, m.zone) == 0) {
+        fprintf(stderr, "tercet init: the zone name %s is reserved; choose another one\n", m.zone);
+        return false;
     }
     if (p->count == PLAN_MACHINES_MAX) {
         fprintf(stderr, "tercet init: a cluster can have %d machines at most\n", PLAN_MACHINES_MAX);
@@ -107,6 +116,13 @@ bool plan_remove(struct plan *p, const char *host) {
             "give the new machine the same address and the archive directory. If you have drained "
             "the old machine's storage node, undo that with `tercet drain NODE --cancel`\n",
             host);
+        return false;
+    }
+    if (plan_extra_node_count(p, at) > 0 && p->count > 1) {
+        fprintf(stderr,
+                "tercet init: %s still runs the extra storage nodes; remove them first, with "
+                "--remove-extra-nodes\n",
+                host);
         return false;
     }
     retire_machine(p, &p->machines[at]);
@@ -149,6 +165,30 @@ const char *plan_certificate_name(const struct plan *p, size_t at,
     return holder == CERTIFICATES_NODE || plan_has_roles(p) ? p->machines[at].host : NULL;
 }
 
+enum certificates_holder plan_https_holder(const struct plan *p) {
+    return plan_has_roles(p) ? CERTIFICATES_ROUTER : CERTIFICATES_NODE;
+}
+
+tc_err plan_issue_certificate(const struct plan *p, size_t at, enum certificates_holder holder) {
+    char directory[PLAN_PATH_BYTES];
+    const char *name = plan_certificate_name(p, at, holder);
+    const struct balancer *balancer = holder == plan_https_holder(p) ? &p->balancer : NULL;
+    plan_machine_directory(p, at, directory);
+    return name ? certificates_issue(p->directory, directory, name, balancer, holder) : TC_OK;
+}
+
+bool plan_set_load_balancer(struct plan *p, const char *list) {
+    if (strlen(list) >= sizeof p->load_balancer || !balancer_parse(list, &p->balancer)) {
+        fprintf(stderr,
+                "tercet: the load balancer '%s' is not a list of at most %d HOST[:PORT], like "
+                "db.example.org,10.0.0.9:8443\n",
+                list, BALANCER_ADDRESSES_MAX);
+        return false;
+    }
+    snprintf(p->load_balancer, sizeof p->load_balancer, "%s", list);
+    return true;
+}
+
 bool plan_is_s3(const char *url) {
     return strncmp(url, "s3:", 3) == 0;
 }
@@ -178,7 +218,16 @@ bool plan_runs(const struct plan *p, size_t at, enum daemon_id id) {
     return is_first_of_zone(p, at) && zones_before(p, at) < zones_of(p, id);
 }
 
+size_t plan_extra_node_count(const struct plan *p, size_t at) {
+    return p->has_extra_nodes && at == 0 ? DAEMON_EXTRA_NODES : 0;
+}
+
 /* ---- cluster.conf */
+
+static bool has_value(const struct config_text *c, const char *name, const char *expected) {
+    const char *value = config_text_value(c, "", name);
+    return value && strcmp(value, expected) == 0;
+}
 
 static void load_text(const struct config_text *c, const char *name, char *to, size_t to_bytes) {
     const char *value = config_text_value(c, "", name);
@@ -233,10 +282,12 @@ bool plan_load(const char *directory, struct plan *ret_plan) {
     load_text(&c, "access-key", p->access_key, sizeof p->access_key);
     load_text(&c, "secret-key", p->secret_key, sizeof p->secret_key);
     load_text(&c, "canary-secret-key", p->canary_secret_key, sizeof p->canary_secret_key);
-    const char *streams = config_text_value(&c, "", "streams");
-    p->has_streams = streams && strcmp(streams, "true") == 0;
-    const char *console = config_text_value(&c, "", "console");
-    p->has_console = console && strcmp(console, "true") == 0;
+    p->has_streams = has_value(&c, "streams", "true");
+    p->has_console = has_value(&c, "console", "true");
+    p->has_extra_nodes = has_value(&c, "extra-nodes", "true");
+    p->has_open_admin_ports = has_value(&c, "admin-ports", "network");
+    const char *balancer = config_text_value(&c, "", "load-balancer");
+    loaded = loaded && plan_set_load_balancer(p, balancer ? balancer : "");
     p->has_s3_credentials = files_exists(directory, "s3-credentials");
     for (size_t i = 0; i < c.count && loaded; i++)
         if (strcmp(c.entries[i].line.name, "machine") == 0 ||
@@ -275,6 +326,12 @@ bool plan_save(const struct plan *p) {
         tc_buf_append_str(&text, "streams = true\n");
     if (p->region[0])
         tc_buf_printf(&text, "region = %s\n", p->region);
+    if (p->has_extra_nodes)
+        tc_buf_append_str(&text, "extra-nodes = true\n");
+    if (p->has_open_admin_ports)
+        tc_buf_append_str(&text, "admin-ports = network\n");
+    if (p->load_balancer[0])
+        tc_buf_printf(&text, "load-balancer = %s\n", p->load_balancer);
     save_machines("retired", p->retired, p->retired_count, &text);
     save_machines("machine", p->machines, p->count, &text);
     tc_err err = files_replace(p->directory, "cluster.conf", tc_buf_slice(&text), NULL);

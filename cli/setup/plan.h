@@ -43,6 +43,11 @@ struct plan {
     bool has_streams;
     bool has_console;             /* older releases lack the program */
     char region[PLAN_NAME_BYTES]; /* if it is empty, no replicator runs */
+    /* Whether the first machine runs the nodes of daemon/config/extra_nodes.h. */
+    bool has_extra_nodes;
+    bool has_open_admin_ports; /* they listen on every address, and not only on the loopback */
+    char load_balancer[PLAN_URL_BYTES];
+    struct balancer balancer; /* load_balancer, parsed */
     char access_key[32];
     char secret_key[64];
     /* Empty if routers and canaries use the machine's certificate and the clients' access key. */
@@ -77,10 +82,17 @@ void plan_machine_directory(const struct plan *p, size_t at, char ret_path[PLAN_
 bool plan_has_roles(const struct plan *p);
 /* Return the name for which the machine has a certificate of this kind, or NULL if it has none. */
 const char *plan_certificate_name(const struct plan *p, size_t at, enum certificates_holder holder);
+/* Return the certificate that the routers present to clients. */
+enum certificates_holder plan_https_holder(const struct plan *p);
+/* Write a new key and certificate of this kind, if the machine should have one. */
+TC_MUST_USE tc_err plan_issue_certificate(const struct plan *p, size_t at,
+                                          enum certificates_holder holder);
+bool plan_set_load_balancer(struct plan *p, const char *list);
 
 bool plan_is_s3(const char *url);
 /* Return true if the machine at index `at` runs a daemon of this kind. */
 bool plan_runs(const struct plan *p, size_t at, enum daemon_id id);
+size_t plan_extra_node_count(const struct plan *p, size_t at);
 
 /* Print the command that copies the machine's directory to that machine. */
 void plan_print_install(const struct plan *p, size_t at);

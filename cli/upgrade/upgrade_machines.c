@@ -2,6 +2,7 @@
  * is also checked over ssh, because the admin ports listen only on localhost. */
 #include "base/buf.h"
 #include "cli/setup/plan.h"
+#include "daemon/config/extra_nodes.h"
 #include "env/posix/millis.h"
 #include "upgrade.h"
 
@@ -24,16 +25,21 @@ enum {
 
 extern char **environ;
 
+/* Each extra storage node is a part of its own, so that only one replica is down at a time. */
+struct part {
+    const char *host;
+    const char *extra_node; /* NULL for all other daemons of the machine */
+};
+
 struct target {
     const struct upgrade_machines_options *order;
     struct plan plan;
-    size_t parts[PLAN_MACHINES_MAX]; /* index of each part's machine in the plan */
+    struct part parts[PLAN_MACHINES_MAX + DAEMON_EXTRA_NODES];
 };
 
 static const char install_script[] =
     "set -e; f=/run/tercet-upgrade.deb; cat >$f; export DEBIAN_FRONTEND=noninteractive; "
-    "apt-get install -y -qq --reinstall --allow-downgrades $f; rm $f; "
-    "systemctl restart \"tercet@*\"";
+    "apt-get install -y -qq --reinstall --allow-downgrades $f; rm $f";
 
 /* For each configured daemon, print "== NODE" and the responses of /readyz and /metrics. The
  * script is enclosed in single quotes, so it must not contain any. */
@@ -118,17 +124,21 @@ static void keep_last_line(const char *host, struct tc_buf *text,
 
 static const char *part_name(void *user, size_t part) {
     const struct target *t = user;
-    return t->plan.machines[t->parts[part]].host;
+    return t->parts[part].extra_node ? t->parts[part].extra_node : t->parts[part].host;
 }
 
 static bool replace_part(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]) {
     const struct target *t = user;
     struct tc_buf text = {0};
-    bool done =
-        run_remote(t, part_name(user, part), install_script,
-                   back ? t->order->back : t->order->package, t->order->ssh_timeout_s, &text);
+    const struct part *p = &t->parts[part];
+    char script[sizeof install_script + 64];
+    /* Only the services of the extra nodes end with a digit. */
+    snprintf(script, sizeof script, "%s; systemctl restart \"tercet@%s.service\"", install_script,
+             p->extra_node ? p->extra_node : "*[!0-9]");
+    bool done = run_remote(t, p->host, script, back ? t->order->back : t->order->package,
+                           t->order->ssh_timeout_s, &text);
     if (!done)
-        keep_last_line(part_name(user, part), &text, ret_why);
+        keep_last_line(p->host, &text, ret_why);
     tc_buf_deinit(&text);
     return done;
 }
@@ -185,6 +195,14 @@ static enum upgrade_state check_health(void *user, size_t latest, struct upgrade
     return healthy ? UPGRADE_HEALTHY : UPGRADE_NOT_YET;
 }
 
+/* The extra nodes come first, because clients do not notice if one of them fails to start. */
+static void add_parts(struct target *t, size_t machine, size_t *count) {
+    const char *host = t->plan.machines[machine].host;
+    for (size_t i = 0; i < plan_extra_node_count(&t->plan, machine); i++)
+        t->parts[(*count)++] = (struct part){host, daemon_extra_node(i)};
+    t->parts[(*count)++] = (struct part){.host = host};
+}
+
 int upgrade_machines(const struct upgrade_machines_options *o) {
     struct target *t = calloc(1, sizeof *t);
     struct upgrade_target target = {.user = t,
@@ -200,7 +218,7 @@ int upgrade_machines(const struct upgrade_machines_options *o) {
     else if (plan_load_existing(o->directory, &t->plan)) {
         for (size_t i = 0; i < t->plan.count; i++)
             if (upgrade_is_selected(o->only, t->plan.machines[i].host))
-                t->parts[target.count++] = i;
+                add_parts(t, i, &target.count);
         target.figures_count = t->plan.count * DAEMONS_MAX;
         if (target.count > 0)
             code = upgrade_run(&target, o->watch_s);

@@ -9,6 +9,7 @@ import tempfile
 from commands import run, wait_for
 
 S3_HOST, S3_IP, S3_KEY_ID, S3_SECRET = "s3.example.org", "10.0.0.254", "tercetkey", "tercetsecret"
+EDGE_HOST, EDGE_IP = "db.example.org", "10.0.0.9"  # the machine with HAProxy and Prometheus
 
 
 class Machine:
@@ -17,7 +18,8 @@ class Machine:
         self.ip, self.root, self.name = ip, work / ip / "root", f"machine{number}"
         for directory in ("root", "upper", "work"):
             (work / ip / directory).mkdir(parents=True)
-        layers = f"lowerdir={work}/shared:{os.environ['TERCET_IMAGE']},upperdir={work / ip}/upper,workdir={work / ip}/work"
+        image = os.environ["TERCET_EDGE_IMAGE" if ip == EDGE_IP else "TERCET_IMAGE"]
+        layers = f"lowerdir={work}/shared:{image},upperdir={work / ip}/upper,workdir={work / ip}/work"
         run("mount", "-t", "overlay", "overlay", "-o", layers, self.root)
         run("ip", "netns", "add", self.name)
         run("ip", "link", "add", f"v{number}", "master", "hub", "up", "type", "veth", "peer", "name", "eth0", "netns", self.name)
@@ -55,6 +57,8 @@ class Datacenter:
         (work / "cgroup").symlink_to(self.cgroup)
         for command in ("link set lo up", "link add hub type bridge", f"address add {S3_IP}/24 dev hub", "link set hub up"):
             run("ip", *command.split())
+        self.share("etc/hosts", f"127.0.0.1 localhost\n{S3_IP} {S3_HOST}\n{EDGE_IP} {EDGE_HOST} monitor.example.org\n")
+        run("mount", "--bind", work / "shared/etc/hosts", "/etc/hosts")
         self.prepare_workstation()
         self.start_s3()
 
@@ -83,7 +87,6 @@ class Datacenter:
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate, "-days", "2",
             "-subj", f"/CN={S3_HOST}", "-addext", f"subjectAltName=DNS:{S3_HOST}")
         self.share("etc/ssl/certs/ca-certificates.crt", certificate.read_text())
-        self.share("etc/hosts", f"127.0.0.1 localhost\n{S3_IP} {S3_HOST}\n")
         self.buckets = self.work / "s3"
         for bucket in ("tercet-archive", "dumps", "unrelated"):
             (self.buckets / bucket).mkdir(parents=True)

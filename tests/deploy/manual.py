@@ -11,9 +11,12 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 from commands import wait_for
 
+from datacenter import EDGE_HOST
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GUIDE, CERTIFICATES = ROOT / "docs/operating/deployment.md", ROOT / "docs/runbooks/certificates.md"
 SCALING, UPGRADING = ROOT / "docs/operating/scaling.md", ROOT / "docs/operating/upgrading.md"
+ONE_MACHINE = ROOT / "docs/operating/one-machine.md"
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 
 
@@ -53,20 +56,22 @@ def follow(datacenter, page, heading):
 class Ledger:
     """A client that writes continuously through one router and records the acknowledged writes."""
 
-    def __init__(self, datacenter):
+    def __init__(self, datacenter, host=C):
         self.directory, self.acknowledged, self.errors = datacenter.home / "cluster", set(), []
         self.stopping, self.writing = threading.Event(), threading.Lock()
-        self.db = db = self.client()
+        self.db = db = self.client(host)
         db.create_table(TableName="ledger", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
                         AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
         db.get_waiter("table_exists").wait(TableName="ledger", WaiterConfig={"Delay": 1})
         self.thread = threading.Thread(target=self.write, daemon=True)
         self.thread.start()
 
-    def client(self, host=C, service="dynamodb", access_key=None):
-        key, secret = access_key or (self.directory / host / "credentials").read_text().split()[0].split(":")
-        return boto3.Session().client(service, endpoint_url=f"https://{host}:8000", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
-                                      aws_access_key_id=key, aws_secret_access_key=secret, config=Config(retries={"mode": "standard", "max_attempts": 8}))
+    def client(self, host=C, service="dynamodb", access_key=None, retries=8):
+        machine, port = (A, 443) if host == EDGE_HOST else (host, 8000)
+        key, secret = access_key or (self.directory / machine / "credentials").read_text().split()[0].split(":")
+        return boto3.Session().client(service, endpoint_url=f"https://{host}:{port}", verify=str(self.directory / "ca.crt"), region_name="us-east-1",
+                                      aws_access_key_id=key, aws_secret_access_key=secret,
+                                      config=Config(retries={"mode": "standard", "max_attempts": retries}))
 
     def write(self):
         for n in itertools.count():
@@ -85,9 +90,9 @@ class Ledger:
         with self.writing:
             yield
 
-    def use_router(self, host):
+    def use_router(self, host, **options):
         with self.writing:
-            self.db = self.client(host)
+            self.db = self.client(host, **options)
 
     def stop(self):
         self.stopping.set()

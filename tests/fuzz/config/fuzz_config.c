@@ -1,7 +1,8 @@
 /* Three configuration files, separated by zero bytes, are merged. A merge without changes must keep
- * the operator's file byte for byte. The first text is also read as metrics. */
+ * the operator's file byte for byte. The first text is also read as metrics and as lists. */
 #include "base/assert.h"
 #include "cli/common/config_text.h"
+#include "cli/setup/balancer.h"
 #include "cluster/status/listing.h"
 #include "cluster/status/samples.h"
 
@@ -27,6 +28,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     rest = base;
     for (struct listing_entry entry; listing_next(&rest, &entry);)
         TC_ASSERT(entry.is_valid == (entry.address[0] != 0));
+    struct balancer balancer = {0};
+    (void)balancer_parse(base, &balancer); /* a failure leaves it empty */
+    for (size_t i = 0; i < balancer.count; i++)
+        TC_ASSERT(balancer.addresses[i].host[0] && !strpbrk(balancer.addresses[i].host, ", \n"));
     tc_buf_deinit(&input);
     tc_buf_deinit(&merged);
     tc_buf_deinit(&conflicts);

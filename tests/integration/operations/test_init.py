@@ -1,6 +1,7 @@
 """`tercet init`, `install` and `certificates` keep the operator's edits. No daemon is started."""
 import getpass
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -9,6 +10,7 @@ import pytest
 
 from conftest import BIN
 
+RULES = pathlib.Path(__file__).resolve().parents[3] / "docs/alerts/tercet.rules.yml"
 MACHINES = ("a=10.0.0.1", "b=10.0.0.2", "c=10.0.0.3")
 ARCHIVE = "s3://archive/prod?endpoint=https://s3.example.org"
 EDITS = ("data = /srv/disk/storage", "cache_bytes = 4G  # measured", "log-level = debug", "# ask before changing", "http-listen = 0.0.0.0:443")
@@ -198,6 +200,9 @@ def test_an_older_cluster_gets_new_options_only_when_asked(work):
     assert "buckets" not in text and "[backup]" not in text and "scrubber = 10.0.0.1:7105\n" in text
     init("--buckets", "dir:/var/lib/tercet/scrubber/buckets", "--s3-credentials", "keys")
     assert [len(hosts_of(work, role)) for role in ("archiver", "scrubber", "backup")] == [2, 2, 1]
+    assert "load-balancer" not in text and "extra" not in text
+    init("--load-balancer", "db.example.org")
+    assert "db.example.org" in names_in("cluster/10.0.0.1/node.crt")
     node_certificate = (work / "cluster/10.0.0.1/node.crt").read_text()
     restarts = re.findall(r"try-restart tercet@(\w+)", init("--separate-roles")[0])
     assert restarts == ["router"] * 4 + ["canary"] * 4
@@ -308,3 +313,89 @@ def test_install_keeps_a_root_key_that_it_replaces(work):
     tercet("init", "other", *MACHINES)
     assert "a copy of it is kept" in install(work, "10.0.0.1", "--force", directory="other")
     assert [path.read_text() for path in work.rglob("root.key.*")] == [(work / "cluster/root.key").read_text()]
+
+
+def test_one_machine_runs_three_storage_nodes_until_they_are_drained(work):
+    printed, warnings = init(MACHINES[0])
+    assert "tercet@storage-extra1 tercet@storage-extra2\n" in printed and "all data and backups" in warnings
+    assert "storage storage-extra2 extra2 10.0.0.1:7150\n" in (work / "cluster/10.0.0.1/daemons").read_text()
+    install(work, "10.0.0.1")
+    assert "three zones" in init(MACHINES[1], code=2)[1]
+    assert "reserved" in init(MACHINES[1], "extra1=10.0.0.3", code=2)[1]
+    assert "add and start" in init(*MACHINES, "--remove-extra-nodes", code=2)[1]
+
+    printed = init(*MACHINES)[0]
+    assert [line.count("tercet@storage") for line in re.findall(r"heal --watch\n.* restart (.*)", printed)] == [1, 1, 1]
+    assert "--remove-extra-nodes" in init()[0] and len(hosts_of(work, "storage")) == 5
+    printed = init("--remove-extra-nodes")[0]
+    assert len(re.findall(r"drain (\S+) --watch && .* disable --now tercet@\1", printed)) == 2 and "restart" not in printed
+    assert "tercet drain storage-extra1 --watch" in install(work, "10.0.0.1")
+
+    tercet("init", "three", *MACHINES)
+    grown, direct = (re.sub(r"[A-Z2-7]{40}", "SECRET", (work / path / "tercet.conf").read_text()).strip() for path in ("etc", "three/10.0.0.1"))
+    assert grown == direct
+
+
+def test_a_single_machine_is_replaced_with_its_extra_nodes(work):
+    init("a=10.0.0.9", "--archive", ARCHIVE)
+    assert "tercet@storage-extra2" in init("--remove", "10.0.0.9", MACHINES[0])[0]
+    init(*MACHINES)
+    assert "still runs the extra" in init("--remove", "10.0.0.1", "a=10.0.0.4", code=2)[1]
+
+
+def names_in(certificate):
+    return subprocess.check_output(["openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", certificate], text=True)
+
+
+def test_a_load_balancer_is_added_kept_and_removed(work):
+    on_s3()
+    path, haproxy = config(work, "10.0.0.1"), work / "cluster/haproxy.cfg"
+    edit(path)
+    before = path.read_text()
+    printed, warnings = init("--load-balancer", "db.example.org,10.0.0.9,[fd00::9]:8443")
+    assert re.findall(r"restart tercet@(\w+)", printed) == ["router"] * 3 + ["canary"] * 3 and "rollback" in warnings
+    assert "load-balancer = db.example.org:443,10.0.0.9:443,[fd00::9]:8443\n" in path.read_text() and "https://db.example.org:443" in printed
+    assert re.findall(r"  server \S+ (.*)", haproxy.read_text()) == ["10.0.0.1:443", "10.0.0.2:8000", "10.0.0.3:8000"]
+    assert re.findall(r"bind :+(\d+)", haproxy.read_text()) == ["443", "8443"]
+    subprocess.run(["/usr/sbin/haproxy", "-c", "-dW", "-f", haproxy], check=True)
+    for command in ("init cluster b=10.0.0.4", "certificates renew cluster", "certificates add-ca cluster", "certificates switch-ca cluster"):
+        tercet(*command.split())
+        for host in ("10.0.0.1", "10.0.0.4"):
+            assert "DNS:db.example.org, IP Address:10.0.0.9, IP Address:FD00:" in names_in(f"cluster/{host}/router.crt")
+    assert "example" not in names_in("cluster/10.0.0.1/node.crt")
+    init("--load-balancer", "", "--remove", "10.0.0.4")
+    assert path.read_text() == before and not haproxy.exists() and "example" not in names_in("cluster/10.0.0.1/router.crt")
+
+
+def test_an_invalid_load_balancer_is_rejected(work):
+    for value in ("https://db", "db:", "db:0", "db:+1", "db:65536", "db,", "a b", ".db", "10.0.0.400", "fd00::9", "[db]", "x" * 254,
+                  "db,URI:urn", ",".join(["db"] * 17)):
+        assert "HOST[:PORT]" in init(*MACHINES, "--load-balancer", value, code=2)[1]
+    assert not (work / "cluster").exists()
+
+
+def test_a_load_balancer_replaces_none_of_the_operators_files(work):
+    on_s3()
+    own = [work / "cluster" / name for name in ("10.0.0.1/router.crt", "haproxy.cfg", "prometheus.yml")]
+    for path in own:
+        path.write_text("corporate")
+    warnings = init("--load-balancer", "db")[1]
+    assert "from another authority" in warnings and "haproxy.cfg was not written by this command" in warnings
+    assert {path.read_text() for path in own} == {"corporate"}
+
+
+def test_prometheus_gets_only_targets_that_it_can_reach(work):
+    def targets():
+        subprocess.run(["promtool", "check", "config", "cluster/prometheus.yml"], check=True)
+        return re.findall(r'"(\S+)"]\n.*job: "tercet-storage"', (work / "cluster/tercet.targets.yml").read_text())
+    init(MACHINES[0])
+    shutil.copy(RULES, "cluster")
+    assert targets() == ["127.0.0.1:7210", "127.0.0.1:7230", "127.0.0.1:7250"]
+    assert "--admin-ports network" in init(*MACHINES)[0] and not (work / "cluster/tercet.targets.yml").exists()
+    init("--remove-extra-nodes")
+    assert "loopback or network" in init("--admin-ports", "open", code=2)[1]
+    assert init("--admin-ports", "network")[0].count("systemctl restart") == 3
+    path = config(work, "10.0.0.2")
+    path.write_text(path.read_text().replace("0.0.0.0:7210", "10.1.0.2:9000"))
+    init()
+    assert targets() == ["10.0.0.1:7210", "10.1.0.2:9000", "10.0.0.3:7210"]
