@@ -34,6 +34,7 @@ enum condition {
     FENCED = 1 << 19,
     LOCKED_OUT = 1 << 20,
     SAME_DAEMON = SILENT | FULL_DISK | BAD_DISK | FENCED | LOCKED_OUT,
+    ISOLATED = 1 << 21, /* counts as NO_LEADER in the same zone */
 };
 
 /* A row follows the rows that produce what explains it. A problem without a row is a cause. */
@@ -105,7 +106,7 @@ static const struct link {
     {"TercetRouterErrors", NULL, NO_LEADER | NO_STREAMS | ERRORS, ERRORS},
     {"TercetRouterSlow", NULL, NO_LEADER | ERRORS | DELAYS, 0},
     {"TercetCanaryFails", NULL, NO_LEADER | NO_SERVICE | ERRORS, 0},
-    {"TercetLoadBalancerFails", NULL, NO_LEADER | NO_SERVICE | ERRORS, 0},
+    {"TercetLoadBalancerFails", NULL, NO_SERVICE, 0},
 };
 
 struct folding {
@@ -127,8 +128,8 @@ static unsigned produced_by_silence(const struct folding *g, const struct status
 }
 
 static unsigned also_produced(const struct folding *g, const struct status_finding *f) {
-    if (status__has_alert(f, "TercetGroupsLeaderless") && g->lacks_leaders)
-        return NO_LEADER;
+    if (status__has_alert(f, "TercetGroupsLeaderless"))
+        return g->lacks_leaders ? NO_LEADER : ISOLATED;
     if (!status__has_alert(f, "TercetCertificateEnded") ||
         !status__has_expired_https(g->status, f->daemon))
         return 0;
@@ -136,7 +137,18 @@ static unsigned also_produced(const struct folding *g, const struct status_findi
     return status__unusable_routers(g->status) == routers ? NO_SERVICE : NO_ROUTER;
 }
 
+/* A load balancer passes on the failures behind it. One that fails every probe while most direct
+ * probes succeed has a fault of its own. */
+static unsigned behind_balancer(const struct status_daemon *canary) {
+    const struct status__probes direct = status__probes(canary, STATUS__ROUTER_PROBES, "");
+    if (status__probes(canary, STATUS__BALANCER_PROBES, "").ok > 0)
+        return NO_LEADER | ERRORS | NO_ROUTER;
+    return direct.failed > direct.ok ? NO_LEADER | ERRORS : 0;
+}
+
 static unsigned also_explained_by(struct status *s, const struct status_finding *f) {
+    if (status__has_alert(f, "TercetLoadBalancerFails"))
+        return behind_balancer(f->daemon);
     if (!status__has_alert(f, "TercetCanaryFails"))
         return 0;
     return status__failing_routers(s, f->daemon) <= status__unusable_routers(s) ? NO_ROUTER | DELAYS
@@ -194,13 +206,21 @@ static bool is_alike(const struct status_finding *a, const struct status_finding
            status__has_role(a->daemon, b->daemon->role);
 }
 
+/* Return the conditions of a problem that reach the daemon `d`, which may be NULL. */
+static unsigned conditions_at(const struct folding *g, size_t problem,
+                              const struct status_daemon *d) {
+    const struct status_daemon *source = g->status->findings[problem].daemon;
+    unsigned conditions = g->produced[problem];
+    if ((conditions & ISOLATED) && d && strcmp(d->zone, source->zone) == 0)
+        conditions |= NO_LEADER;
+    return d == source ? conditions : conditions & ~(unsigned)SAME_DAEMON;
+}
+
 static void assign_cause(const struct folding *g, struct status_finding *f, unsigned explained_by) {
     struct status *s = g->status;
-    for (size_t i = 0; i < g->count && f->cause == STATUS_NO_CAUSE; i++) {
-        const unsigned hidden = s->findings[i].daemon == f->daemon ? 0 : SAME_DAEMON;
-        if (g->produced[i] & explained_by & ~hidden)
+    for (size_t i = 0; i < g->count && f->cause == STATUS_NO_CAUSE; i++)
+        if (conditions_at(g, i, f->daemon) & explained_by)
             f->cause = s->findings[i].cause;
-    }
     for (size_t i = 0; i < g->count && f->cause == STATUS_NO_CAUSE; i++)
         if (!s->findings[i].is_symptom && is_alike(&s->findings[i], f))
             f->cause = s->findings[i].cause;
@@ -229,14 +249,18 @@ static void name_reporters(const struct folding *g, size_t cause) {
     struct status *s = g->status;
     struct status__names names = {0};
     const char *predicate = NULL;
+    bool is_isolated = false;
     for (struct status_finding *f = s->findings; f < s->findings + g->count; f++) {
         const char *own = f->cause == cause ? predicate_of(f) : NULL;
         if (own == NULL || (predicate ? strcmp(own, predicate) != 0 : f->is_symptom))
             continue;
         predicate = own;
+        is_isolated = g->produced[f - s->findings] & ISOLATED;
         status__names_add(&names, tc_slice_str(f->daemon->node));
         f->is_symptom = names.count > STATUS__NAMES_SHOWN_MAX;
     }
+    if (is_isolated)
+        predicate = " cannot reach the leaders on other storage nodes";
     if (predicate)
         s->diagnosis.causes[cause].text =
             status__text(s, "%s%s.", status__names_finish(s, &names), predicate);

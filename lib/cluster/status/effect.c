@@ -112,7 +112,7 @@ static struct status__verdict check_https(struct status *s) {
 
 static struct status__verdict check_balancer(struct status *s) {
     const struct status_finding *evidence = status__find(s, "TercetLoadBalancerFails", NULL);
-    if (evidence == NULL || all_probes(s, STATUS__BALANCER_PROBES).ok > 0)
+    if (evidence == NULL || evidence->is_symptom || all_probes(s, STATUS__BALANCER_PROBES).ok > 0)
         return NO_VERDICT;
     return verdict(
         STATUS_OUTAGE, evidence,
@@ -175,6 +175,9 @@ static struct status__verdict check_coverage(struct status *s) {
     if (!s->is_complete)
         return verdict(STATUS_UNKNOWN, NULL,
                        "It is unknown whether clients are served, because no router was checked.");
+    if (status_count(s, "router", NULL).ready == 0)
+        return verdict(STATUS_UNKNOWN, status__find(s, "TercetDaemonNotReady", "router"),
+                       "Some requests may be failing, because no router is ready.");
     if (status_count(s, "storage", NULL).responding == 0 || may_have_lost_groups(s))
         return verdict(
             STATUS_UNKNOWN, storage_evidence(s),
@@ -217,9 +220,26 @@ static const struct consequence limitations[] = {
     {"TercetReplicationBacklog", NULL, "replication between regions is delayed"},
 };
 
+static bool is_unusable_router(const struct status *s, const struct status_daemon *d) {
+    return status__has_role(d, "router") &&
+           (status__is_lost(d) || (d->report && !d->report->ready) ||
+            status__has_expired_https(s, d));
+}
+
+/* Ignore unusable routers, because the effect tells their clients to use others. */
+static const struct status_finding *find_evidence(const struct status *s,
+                                                  const struct consequence *c) {
+    for (const struct status_finding *f = s->findings; f < s->findings + s->finding_count; f++)
+        if (f->is_problem && status__has_alert(f, c->alert) &&
+            (c->role == NULL || status__has_role(f->daemon, c->role)) &&
+            !is_unusable_router(s, f->daemon))
+            return f;
+    return NULL;
+}
+
 static struct status__verdict check_failures(struct status *s) {
     for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
-        const struct status_finding *f = status__find(s, failures[i].alert, failures[i].role);
+        const struct status_finding *f = find_evidence(s, &failures[i]);
         if (f)
             return verdict(STATUS_PARTIAL, f, failures[i].text);
     }
@@ -231,17 +251,11 @@ static struct status__verdict check_failures(struct status *s) {
     return NO_VERDICT;
 }
 
-static bool is_unusable_router(const struct status *s, const struct status_daemon *d) {
-    return status__has_role(d, "router") &&
-           (status__is_lost(d) || (d->report && !d->report->ready) ||
-            status__has_expired_https(s, d));
-}
-
 static struct status__verdict describe_service(struct status *s) {
     struct status__verdict v = verdict(STATUS_SERVED, NULL, "All tables are served.");
     struct status__names limits = {0}, routers = {0};
     for (size_t i = 0; i < sizeof limitations / sizeof limitations[0]; i++) {
-        const struct status_finding *f = status__find(s, limitations[i].alert, limitations[i].role);
+        const struct status_finding *f = find_evidence(s, &limitations[i]);
         if (f == NULL || (f->daemon && !f->daemon->report && !status__is_lost(f->daemon)))
             continue;
         status__names_add(&limits, tc_slice_str(limitations[i].text));

@@ -147,7 +147,8 @@ static void an_isolated_node_is_no_outage(void **state) {
     (void)state;
     report("storage-*", "tercet_storage_groups_short 4");
     report("storage-c", "tercet_storage_replicas_leaderless 9");
-    EXPECT(STATUS_SERVED, "All tables are served.", "storage-c*");
+    report("router-c", "tercet_router_identity_age_seconds 99");
+    EXPECT(STATUS_SERVED, "All tables are served.", "storage-c cannot reach the leaders*");
 }
 
 static void the_cause_of_the_effect_comes_first(void **state) {
@@ -213,6 +214,8 @@ static void the_balancer_is_blamed_only_if_routers_work(void **state) {
     (void)state;
     report("canary-*", PROBES("a", "ok") BALANCER("unreachable"));
     EXPECT(STATUS_OUTAGE, "*through the load balancer*", "*load balancer lb:443*");
+    report("router-a", "tercet_router_failed_total 9");
+    EXPECT(STATUS_OUTAGE, "*through the load balancer*", "*load balancer lb:443*", "router-a: *");
     silence("router-*", STATUS_STOPPED);
     report("canary-*", PROBES("a", "ok") PROBES("a", "unreachable") BALANCER("unreachable"));
     EXPECT(STATUS_OUTAGE, "Nothing is served.", "router-a, *");
