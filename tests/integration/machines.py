@@ -334,4 +334,5 @@ def region():
     print("every item is there")
 
 
-{"change": change, "upgrade": upgrade, "lose": lose, "roles": roles, "region": region}[sys.argv[3]]()
+if __name__ == "__main__":
+    {"change": change, "upgrade": upgrade, "lose": lose, "roles": roles, "region": region}[sys.argv[3]]()

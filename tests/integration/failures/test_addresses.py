@@ -185,6 +185,7 @@ def check_that_storage_c_is_shown_as_unreachable(hand, seed):
         assert [row["answers"] for row in rows if row["node"] == "storage-c"] == [False], command
         assert "\nstorage-c " in tercet(*command).stdout, command
     assert tercet("partitions").returncode == 1
+    wait_for("status names the node", 30, lambda: f"Cause:  storage-c is down, and another daemon has taken the address {seed}." in tercet("status").stdout)
     assert "storage-c is unreachable" in tercet("upgrade", "finalize").stderr
     assert "storage-c" in tercet("encryption", "status", "--json").stdout
     port = hand.port()

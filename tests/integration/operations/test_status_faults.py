@@ -30,7 +30,7 @@ HOUR_NS = 3600 * 10**9
 
 def test_every_alert_has_a_real_fault():
     alerts = set(re.findall(r"- alert: (\w+)", (ROOT / "docs/alerts/tercet.rules.yml").read_text().split("- name: tercet-pages")[0]))
-    tests = "".join(p.read_text() for directory in ("integration", "deploy") for p in (ROOT / "tests" / directory).rglob("test_*.py"))
+    tests = "".join(p.read_text() for directory in ("integration", "deploy") for p in (ROOT / "tests" / directory).rglob("*.py"))
     assert alerts - set(re.findall(r"Tercet\w+", "".join(re.findall(r"expect_alerts\([^)]*\)", tests)))) == set()
 
 

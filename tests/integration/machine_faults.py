@@ -1,0 +1,344 @@
+"""Inject one fault into a three-machine cluster, and compare `tercet status` with what a client sees and with the pages that are sent.
+
+The cluster is that of machines.py, with an S3 archive and a load balancer. test_diagnosis.py runs this script in private namespaces.
+
+Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machine_faults.py BIN DIRECTORY FAULT
+"""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import unittest.mock
+import uuid
+from fnmatch import fnmatchcase
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import BotoCoreError, ClientError
+
+from machines import BIN, DEPLOY, WORK, A, B, C, D, Machine, init, root_credentials
+from s3.mock_s3 import KEY_ID, SECRET, MockS3
+from waiting import let_time_pass, poll, wait_for
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "alerts"))
+from control import Control  # noqa: E402
+from net import HUB, make_hub, sh  # noqa: E402
+from replay import Recording  # noqa: E402
+
+BALANCER_PORT, ARCHIVE_PORT = 8443, 9000
+EVERYTHING, NOTHING = {"read", "write"}, set()
+
+
+class Proxy:
+    """Forwards each TCP connection to the first target that accepts it."""
+
+    def __init__(self, port, targets):
+        self.port, self.targets = port, targets
+        self.start()
+
+    def start(self):
+        self.sockets = [socket.create_server((HUB, self.port))]
+        threading.Thread(target=self.accept, args=self.sockets[:1], daemon=True).start()
+
+    def stop(self):
+        self.close(*self.sockets)
+
+    @staticmethod
+    def close(*sockets):
+        for one in sockets:
+            with contextlib.suppress(OSError), one:
+                one.shutdown(socket.SHUT_RDWR)
+
+    def accept(self, listener):
+        with contextlib.suppress(OSError):
+            while True:
+                self.connect(listener.accept()[0])
+
+    def connect(self, client):
+        for target in self.targets:
+            with contextlib.suppress(OSError):
+                server = socket.create_connection(target, timeout=1)
+                server.settimeout(None)
+                self.sockets.append(client)
+                for ends in ((client, server), (server, client)):
+                    threading.Thread(target=self.copy, args=ends, daemon=True).start()
+                return
+        client.close()
+
+    def copy(self, source, sink):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                sink.sendall(data)
+        self.close(source, sink)
+
+
+def with_clock(control):
+    return {"LD_PRELOAD": str(BIN.parent / "chaos/chaos_shim.so"), "TERCET_CHAOS_CONTROL": str(control.path)}
+
+
+class Site:
+    def __init__(self, s3):
+        self.archive = Proxy(ARCHIVE_PORT, [("127.0.0.1", s3.store.ports[0])])
+        self.balancer = Proxy(BALANCER_PORT, [(ip, 8000) for ip in (A, C, B)])
+        os.environ.update(TERCET_S3_KEY_ID=KEY_ID, TERCET_S3_SECRET=SECRET, TERCET_ROOT_KEY_PROBE_MS="1s", TERCET_WAL_SEGMENT_BYTES="16M",
+                          TERCET_NODE_FULL_BYTES="1M")
+        init(f"a={A}", f"b={B}", f"c={C}", "--archive", re.sub("http://.*", f"http://{HUB}:{ARCHIVE_PORT}", s3.url),
+             "--load-balancer", f"{HUB}:{BALANCER_PORT}")
+        self.key, self.secret = root_credentials()
+        self.machines = self.a, self.b, self.c = [Machine(ip) for ip in (A, B, C)]
+        self.recording = Recording([target for m in self.machines for target in self.prepare(m)])
+        self.start()
+        self.wait_until_healthy()
+        db = self.a.client((self.key, self.secret))
+        db.create_table(TableName="things", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
+                        AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
+        wait_for("the canaries have started", 90, lambda: not any(map(self.is_canary_starting, self.machines)), interval=0.5)
+        self.record_health(6)
+
+    @staticmethod
+    def is_canary_starting(machine):
+        return re.search(r"^tercet_canary_starting.* 1$", machine.run("curl", "-sf", "--noproxy", "*", "127.0.0.1:7207/metrics"), re.M)
+
+    @staticmethod
+    def prepare(machine):
+        """Give the machine its own disk and a separate HTTPS certificate. Return its targets for Prometheus."""
+        sh("mount", "-t", "tmpfs", "-o", "size=2g", "tmpfs", str(machine.root / "lib"))
+        (machine.root / "lib/tercet").mkdir()
+        path = DEPLOY / machine.ip / "tercet.conf"
+        shutil.copy(path.with_name("router.crt"), path.with_name("https.crt"))
+        text = re.sub(r"https-cert = .*", "https-cert = /etc/tercet/https.crt", path.read_text())
+        path.write_text(text.replace("admin-listen = 127.0.0.1", "admin-listen = 0.0.0.0"))
+        return [{"daemon": f"tercet-{role}", "node": node, "host": machine.ip, "admin_port": port}
+                for role, node, port in re.findall(r"^\[(\w+)\]\nnode = (\S+)\n.*\nadmin-listen = .*:(\d+)", text, re.M)]
+
+    def start(self):
+        """Restore the machines' files, and start the daemons that do not run."""
+        for m in self.machines:
+            m.install()
+
+    def reload(self):
+        for m in self.machines:
+            for daemon in m.daemons.values():
+                daemon.send_signal(signal.SIGHUP)
+
+    def served(self, address=f"{HUB}:{BALANCER_PORT}"):
+        """Return what works for a new client that does not retry."""
+        db = boto3.client("dynamodb", endpoint_url=f"https://{address}", verify=str(DEPLOY / "ca.crt"), region_name="us-east-1",
+                          aws_access_key_id=self.key, aws_secret_access_key=self.secret,
+                          config=Config(retries={"total_max_attempts": 1}, connect_timeout=3, read_timeout=15))
+        key, working = {"pk": {"S": str(uuid.uuid4())}}, set()
+        with contextlib.suppress(BotoCoreError, ClientError):
+            db.put_item(TableName="things", Item=key)
+            working.add("write")
+        with contextlib.suppress(BotoCoreError, ClientError):
+            db.get_item(TableName="things", Key=key, ConsistentRead=True)
+            working.add("read")
+        return working
+
+    def wait_until_healthy(self):
+        done = self.a.tercet("status", "--wait", "120")
+        assert done.returncode == 0 and done.stdout.startswith("The cluster 'tercet' is healthy.\n"), done.stdout + done.stderr
+
+    def record_health(self, minutes):
+        wait_for("clients are served", 90, lambda: self.served() == EVERYTHING, interval=1)
+        self.wait_until_healthy()
+        self.recording.hold(minutes)
+
+    def expect(self, effect, cause, action, served, observer=None):
+        """Check the first three lines against shell patterns, both before and after the client's requests have added symptoms."""
+        patterns, outputs = (f"Effect: {effect}", f"Cause:  {cause}", f"Action: {action}"), []
+
+        def matches():
+            done = (observer or self.a).tercet("status")
+            outputs.append(done.stdout + done.stderr)
+            return done.returncode == 1 and "has 1 problem." in done.stdout and all(map(fnmatchcase, done.stdout.splitlines(), patterns))
+        let_time_pass(20, "the rates in the reports must no longer include the failover")
+        assert poll(90, matches, interval=1), f"expected {patterns}:\n{outputs[-1]}"
+        assert (seen := self.served()) == served, f"the client could do {seen}:\n{outputs[-1]}"
+        self.recording.hold(15)
+        assert matches(), f"the diagnosis has changed:\n{outputs[-1]}"
+        print(outputs[-1])
+
+    def expect_alerts(self, *alerts):
+        assert set(alerts) <= {p["alert"] for p in json.loads(self.a.tercet("status", "--json").stdout)["problems"]}
+
+    def let_expire(self, *names):
+        """Install copies of these certificates that are valid for ten more seconds."""
+        clock = Control(WORK / "clock")
+        clock.step("realtime", (10 - 86400) * 10**9)
+        for m in self.machines:
+            for name in names:
+                subprocess.run(["openssl", "x509", "-in", DEPLOY / m.ip / name, "-CA", DEPLOY / "ca.crt", "-CAkey", DEPLOY / "ca.key", "-days", "1",
+                                "-out", m.root / "etc/tercet" / name], env=os.environ | with_clock(clock), check=True)
+        self.reload()
+
+
+def kill(role, *machines):
+    for m in machines:
+        m.daemons[role].kill()
+        m.daemons.pop(role).wait()
+
+
+# Each fault is injected, checked and repaired. Its function returns the pages that must have been sent.
+
+def dead_machine(site):
+    site.b.lose(1)
+    site.b.stop(signal.SIGKILL)
+    site.expect("All tables are served. Clients of router-b need another router.", f"Machine {B} is down or unreachable.",
+                f"Check the power and the network of {B}*/lost-node.md", EVERYTHING)
+    assert site.served(f"{B}:8000") == NOTHING
+    site.b.heal()
+    site.start()
+    return ["TercetReplicasLost"]
+
+
+def storage_node(site):
+    kill("storage", site.c)
+    site.expect("All tables are served.", "storage-c is down.", f"*`ssh root@{C} systemctl start tercet@storage`*/lost-node.md", EVERYTHING)
+    site.start()
+    return ["TercetReplicasLost"]
+
+
+def lost_quorum(site):
+    kill("storage", site.b, site.c)
+    site.expect("Nothing is served.", "storage-b and storage-c are down.", f"*`ssh root@{B} systemctl start tercet@storage`*/lost-quorum.md", NOTHING)
+    site.start()
+    return ["TercetOutage"]
+
+
+def all_routers(site):
+    kill("router", *site.machines)
+    site.expect("Nothing is served.", "router-a, router-b and router-c are down.", "* systemctl start tercet@router`*/daemon-down.md", NOTHING)
+    site.start()
+    return ["TercetOutage"]
+
+
+def total_outage(site):
+    for m in site.machines:
+        m.stop(signal.SIGKILL)
+    site.expect("Nothing is served.", "The whole cluster is down.", "Start the daemons on each machine*systemctl start*", NOTHING)
+    site.start()
+    return ["TercetOutage"]
+
+
+def archive_unreachable(site):
+    site.archive.stop()
+    site.expect("All tables are served, but new writes are not backed up.", "archiver-? is not ready: *", "Make the object store usable*/archive-down.md",
+                EVERYTHING)
+    site.archive.start()
+    return ["TercetServiceLost"]
+
+
+def full_disks(site):
+    disks = [str(m.root / "lib") for m in site.machines]
+    for disk in disks:
+        sh("mount", "-o", f"remount,size={shutil.disk_usage(disk).used * 100 // 96}", disk)
+    site.expect("Reads are served, but writes are rejected.", "storage-a, storage-b and storage-c: the disk is so full *", "Free disk space*/full-disk.md",
+                {"read"})
+    for disk in disks:
+        sh("mount", "-o", "remount,size=2g", disk)
+    return ["TercetRequestsFail"]
+
+
+def wrong_clock(site):
+    clock = Control(WORK / "clock")
+    kill("storage", site.b)
+    with unittest.mock.patch.dict(os.environ, with_clock(clock)):
+        site.b.install()
+    site.wait_until_healthy()
+    clock.step("realtime", 3600 * 10**9)
+    site.expect("All tables are served.", "storage-b: its clock differs *", "Check the time synchronization*/wrong-clock.md", EVERYTHING)
+    clock.step("realtime", -3600 * 10**9)
+    assert site.recording.tickets() == ["TercetClockWrong"]
+    return []  # one wrong clock does no harm
+
+
+def frozen_daemon(site):
+    site.b.daemons["storage"].send_signal(signal.SIGSTOP)
+    site.expect("All tables are served.", "storage-b is accepting connections, but not responding.",
+                f"*`ssh root@{B} systemctl restart tercet@storage`*", EVERYTHING)
+    kill("storage", site.b)
+    site.start()
+    return ["TercetReplicasLost"]
+
+
+def network_partition(site):
+    """One machine is cut off from the others, but `tercet status` reaches all of them."""
+    observer = workstation()
+    site.c.drop_from(A, B)
+    site.c.drop_to(A, B)
+    site.expect("All tables are served. Clients of router-c need another router.", "storage-c cannot reach the leaders *",
+                "Check *reach each other*", EVERYTHING, observer)
+    assert site.served(f"{C}:8000") == NOTHING
+    site.c.heal()
+    return ["TercetReplicasLost"]
+
+
+def expired_https_certificate(site):
+    site.let_expire("https.crt")
+    site.expect("Clients cannot open new connections.", "router-a, router-b and router-c: the HTTPS certificate has expired.",
+                "Run `tercet certificates renew*/certificates.md", NOTHING)
+    site.start()
+    site.reload()
+    return ["TercetCertificateFault"]
+
+
+def all_certificates_expired(site):
+    site.let_expire("https.crt", "node.crt", "router.crt", "monitor.crt")
+    site.expect("It is unknown *", "The certificate * has expired on this machine.", "Run `tercet certificates renew*/certificates.md", NOTHING)
+    site.start()
+    site.reload()
+    return ["TercetCertificateFault"]
+
+
+def root_key_unavailable(site):
+    for m in site.machines:
+        (m.root / "etc/tercet/root.key").unlink()
+    site.expect("All tables are served.", "*: the primary root key * is unusable*", "Restore access to the key*/root-key.md", EVERYTHING)
+    site.start()
+    return ["TercetRootKeyFault"]
+
+
+def load_balancer(site):
+    site.balancer.stop()
+    site.expect("Nothing is served through the load balancer*", f"*load balancer *{HUB}*", "Check that the load balancer runs*", NOTHING)
+    site.expect_alerts("TercetLoadBalancerFails")
+    assert site.served(f"{A}:8000") == EVERYTHING
+    site.balancer.start()
+    return ["TercetRequestsFail"]
+
+
+def workstation():
+    machine = Machine(D)
+    shutil.copytree(DEPLOY / A, machine.root / "etc/tercet", dirs_exist_ok=True)
+    return machine
+
+
+def observer_cut_off(site):
+    observer = workstation()
+    observer.drop_from(B, C)
+    site.expect("All tables are served.", f"Machines {B} and {C} are running, but unreachable from here.", "Check the network*", EVERYTHING, observer)
+    observer.drop_from(A)
+    site.expect("It is unknown *", "The whole cluster is down or unreachable.", "Check the network*", EVERYTHING, observer)
+    return []
+
+
+def main():
+    make_hub()
+    with MockS3() as s3:
+        site = Site(s3)
+        expected = globals()[sys.argv[3]](site)
+        site.record_health(12)
+        assert (pages := site.recording.pages()) == expected, f"pages: {pages}; tickets: {site.recording.tickets()}"
+        print(f"pages: {pages}")
+
+
+if __name__ == "__main__":
+    main()
