@@ -204,7 +204,7 @@ static const struct consequence failures[] = {
 
 static const struct consequence limitations[] = {
     {"TercetNodeOverloaded", NULL, "some requests are throttled"},
-    {"TercetRouterSlow", NULL, "some requests are slow"},
+    {"TercetRouterSlow", NULL, "some recent requests were slow"},
     {"TercetKindGone", "memds", "routers cannot find new tables"},
     {"TercetKindGone", "archiver", "new writes are not backed up"},
     {"TercetDaemonNotReady", "archiver", "new writes are not backed up"},

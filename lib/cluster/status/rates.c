@@ -9,6 +9,7 @@
 enum {
     BAD_REQUESTS_MIN = 3, /* fewer say nothing about a rate */
     TABLE_FAILING_PPM_MAX = 100,
+    GLOBAL_TABLE_FAILING_PPM_MAX = 10,
 };
 
 /* Return the increase of the counters whose labels contain both texts. */
@@ -56,6 +57,17 @@ static void check_latency(struct status *s, const struct status_daemon *d) {
         check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
 }
 
+static bool misses_objective(struct status *s, struct sample failing_ppm) {
+    if (failing_ppm.value > TABLE_FAILING_PPM_MAX)
+        return true;
+    const char *label = describe(s, failing_ppm, "table=\"{table}\"");
+    for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++)
+        if (d->report && status__has_role(d, "autoadmin") &&
+            samples_sum(d->report->metrics, "tercet_autoadmin_table_global", label, "") > 0)
+            return failing_ppm.value > GLOBAL_TABLE_FAILING_PPM_MAX;
+    return false;
+}
+
 static void check_errors(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
         errors = {"TercetRouterErrors", "Check the router's log for the errors.", FAILING_REQUESTS},
@@ -63,7 +75,7 @@ static void check_errors(struct status *s, const struct status_daemon *d) {
                  "Look for partitions without a leader with `tercet heal`.", FAILING_REQUESTS};
     const char *text = d->report->metrics;
     for (struct sample one; samples_next(&text, "tercet_router_table_failing_ppm", &one);)
-        if (one.value > TABLE_FAILING_PPM_MAX)
+        if (misses_objective(s, one))
             status__add_for(
                 s, d, true, &table,
                 "%s: %.3g %% of the requests to table %s have failed in this five-minute window",

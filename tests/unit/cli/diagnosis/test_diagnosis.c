@@ -229,6 +229,14 @@ static void no_restart_is_advised_without_the_root_key(void **state) {
     assert_matches(status.diagnosis.causes[0].action, "Restore access to the root key first*");
 }
 
+static void a_global_table_has_a_stricter_objective(void **state) {
+    (void)state;
+    report("router-a", "tercet_router_table_failing_ppm{table=\"t\"} 11");
+    EXPECT(STATUS_SERVED, "All tables are served.");
+    report("autoadmin-b", "tercet_autoadmin_table_global{table=\"t\"} 1");
+    EXPECT(STATUS_PARTIAL, "Some requests have failed*", "router-a: 0.0011 % of the requests *");
+}
+
 static void commands_fit_the_deployment(void **state) {
     (void)state;
     status.deployment.kind = DEPLOYMENT_COMPOSE;
@@ -254,6 +262,7 @@ int main(void) {
         TEST(a_chain_of_symptoms_ends_at_its_cause),
         TEST(the_balancer_is_blamed_only_if_routers_work),
         TEST(no_restart_is_advised_without_the_root_key),
+        TEST(a_global_table_has_a_stricter_objective),
         TEST(commands_fit_the_deployment),
     };
     return cmocka_run_group_tests_name("diagnosis", tests, NULL, NULL);

@@ -31,6 +31,9 @@ static const struct fault {
     {"TercetCanaryFails", "canary",
      "tercet_canary_requests_total{router=\"r\",outcome=\"ok\"} 50\n"
      "tercet_canary_requests_total{router=\"r\",outcome=\"timeout\"} 4"},
+    {"TercetLoadBalancerFails", "canary",
+     "tercet_canary_requests_total{router=\"r\",outcome=\"ok\"} 50\n"
+     "tercet_canary_balancer_requests_total{address=\"b\",outcome=\"timeout\"} 4"},
     {"TercetCanaryInconsistent", "canary", "tercet_canary_inconsistent_total{router=\"r\"} 1"},
     {"TercetDaemonRestarts", "gac", "process_recent_crashes 3"},
     {"TercetIdentitiesStale", "router", "tercet_router_identity_age_seconds 11"},
