@@ -230,7 +230,7 @@ static void plan_and_act(struct autoadmin *a, struct shell_view *v,
 /* Advance the splits and merges, and publish the tables' counts and gauges. */
 static void finish_round(struct autoadmin *a, struct shell_view *v, struct shell_orders *orders) {
     uint32_t done = 0, failed = 0;
-    shell_orders_step(orders, &a->system, v, a->daemon.log, &done, &failed);
+    shell_orders_step(orders, &a->system, v, a->daemon.log, a->rpc.health.events, &done, &failed);
     daemon_metric_add(daemon_metric_with(a->metrics.actions_total, "reshape", NULL), done);
     daemon_metric_add(daemon_metric_with(a->metrics.failures_total, "reshape", NULL), failed);
     tc_err err = shell_counts_publish(&a->system, v);
@@ -365,6 +365,7 @@ void shell_round_init(struct autoadmin *a) {
     a->observer =
         (struct shell_observer){.system = &a->system, .metrics = &a->metrics, .log = a->daemon.log};
     a->observer.leader_zone = tc_slice_str(a->options.leader_zone);
+    a->directory.events = a->rpc.health.events;
     model_init(&a->observer.model);
 }
 

@@ -28,6 +28,7 @@ static const char *const not_summed[] = {
     "key_generation",
     "rekey_stalled_seconds",
     "busy_permille",
+    "busiest_partition_permille",
     "extra_refused_permille",
     "promises_refused_permille",
 };

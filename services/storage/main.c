@@ -1,3 +1,4 @@
+#include "event_file.h"
 #include "gauges.h"
 #include "pings.h"
 #include "shell.h"
@@ -18,6 +19,7 @@ struct storage {
     uint32_t count;
     uint32_t begun; /* number of shells for which shell_begin was called */
     struct daemon_rpc rpc;
+    struct event_file event_file;
     struct daemon_root_key root_key;
     uint64_t ready_at_ns; /* set before the admin endpoint starts, and constant afterwards */
 };
@@ -156,6 +158,7 @@ static tc_err place_shells(struct storage *st) {
         s->options = &st->options;
         s->root_key = &st->root_key;
         s->metrics = count > 1 ? &st->gauges.of[i] : &st->metrics;
+        s->event_file = &st->event_file;
         s->share_count = count;
         if (place_of(&st->options, &st->daemon, i, &s->place) != TC_OK) {
             DAEMON_ERROR(st->daemon.log,
@@ -187,6 +190,10 @@ static tc_err start_storage(struct storage *st) {
     st->ready_at_ns = ready_at_ns(st);
     st->rpc.count = st->count;
     TC_TRY(daemon_rpc_start(&st->rpc, &st->daemon));
+    st->event_file.events = st->rpc.health.events;
+    st->event_file.log = st->daemon.log;
+    st->event_file.directory = st->shells[0].place.dir;
+    TC_TRY(event_file_start(&st->event_file));
     for (uint32_t i = 0; i < st->count; i++)
         TC_TRY(start_shell(st, &st->shells[i]));
     return daemon_serve(&st->daemon);
@@ -209,6 +216,9 @@ static void stop_storage(struct storage *st) {
         if (s->store)
             shell_stop_threads(s);
     }
+    if (st->rpc.rpc)
+        daemon_health_close(&st->rpc.health); /* records the stop, which is then saved */
+    event_file_stop(&st->event_file);
     daemon_rpc_stop(&st->rpc);
 }
 

@@ -125,6 +125,8 @@
       "leads")                                                                                     \
     X(GAUGE, busy_permille, "permille", "",                                                        \
       "share of the last minute that the store was busy, in thousandths")                          \
+    X(GAUGE, busiest_partition_permille, "permille", "",                                           \
+      "the part of tercet_storage_busy_permille that is due to the store's busiest partition")     \
     X(GAUGE, extra_refused_permille, "permille", "",                                               \
       "share of extra demand that this node lacks the capacity to serve, in thousandths; extra "   \
       "demand is traffic above the tables' provisioned throughput")                                \

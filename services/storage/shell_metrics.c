@@ -1,9 +1,12 @@
 #include "shell.h"
 
+#include "engine/store/store_activity.h"
 #include "engine/store/store_encryption.h"
 
 enum {
     CENSUS_NS_PER_REPLICA = 500000, /* every five seconds with 10,000 replicas */
+    BUSIEST_INTERVAL_MS = 5000,
+    BUSIEST_FROM_PERMILLE = 10, /* an idle store does not visit its replicas for this */
 };
 
 /* This visits every replica, so it runs less often on a node with many replicas. */
@@ -48,6 +51,18 @@ static void export_encryption(struct shell *s) {
     daemon_metric_set(m->key_rings_failing, e.is_failing);
 }
 
+static void export_busiest(struct shell *s, struct store_room room, uint64_t now_ns) {
+    if (room.busy < BUSIEST_FROM_PERMILLE) {
+        tc_map_deinit(&s->busiest.marks);
+        s->busiest.permille = 0;
+    } else if (now_ns >= s->busiest.next_ns) {
+        s->busiest.next_ns = now_ns + BUSIEST_INTERVAL_MS * SHELL_MS_NS;
+        s->busiest.permille = store_busiest_share(s->store, &s->busiest.marks);
+    }
+    daemon_metric_set(s->metrics->busiest_partition_permille,
+                      (int64_t)room.busy * s->busiest.permille / 1000);
+}
+
 /* The store uses plain counters. Add their increase since the last call to the metrics. */
 void shell_metrics(struct shell *s, uint64_t now_ns) {
     const struct store_counters *now = store_counters(s->store);
@@ -72,6 +87,7 @@ void shell_metrics(struct shell *s, uint64_t now_ns) {
     daemon_metric_set(m->clock_wrong, clock.state >= CLOCKS_WRONG);
     struct store_room room = store_room(s->store);
     daemon_metric_set(m->busy_permille, room.busy);
+    export_busiest(s, room, now_ns);
     daemon_metric_set(m->extra_refused_permille, 1000 - (int64_t)room.share);
     daemon_metric_set(m->promises_refused_permille, 1000 - (int64_t)room.kept);
     struct store_reads reads = store_reads(s->store);

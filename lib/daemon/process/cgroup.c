@@ -40,7 +40,7 @@ static uint64_t cpu_limit(const char *directory) {
         quota_us = read_number(directory, "cpu.cfs_quota_us", 0);
         period_us = read_number(directory, "cpu.cfs_period_us", 0);
     }
-    return quota_us && period_us ? (quota_us - 1) / period_us + 1 : UINT64_MAX;
+    return quota_us && period_us ? (quota_us * 1000 - 1) / period_us + 1 : UINT64_MAX;
 }
 
 /* In a container without a cgroup namespace, the path does not exist and the container's own group
@@ -102,16 +102,19 @@ uint64_t daemon_cgroup_cache_bytes(const char *root, uint64_t machine_bytes) {
     return machine_bytes / 16 > least ? machine_bytes / 16 : least;
 }
 
-uint64_t daemon_cgroup_cpus(const char *root) {
+uint64_t daemon_cgroup_millicpus(const char *root) {
     return lowest_limit(root, "cpu", cpu_limit);
 }
 
-uint32_t daemon_cpu_count(void) {
+uint64_t daemon_millicpus(void) {
     cpu_set_t set;
     long count = sched_getaffinity(0, sizeof set, &set) == 0 ? CPU_COUNT(&set)
                                                              : sysconf(_SC_NPROCESSORS_ONLN);
-    uint64_t quota = daemon_cgroup_cpus(/* root= */ "");
-    if (count < 1)
-        return 1;
-    return (uint32_t)(quota < (uint64_t)count ? quota : (uint64_t)count);
+    uint64_t quota = daemon_cgroup_millicpus(/* root= */ "");
+    uint64_t allowed = (count < 1 ? 1 : (uint64_t)count) * 1000;
+    return quota < allowed ? quota : allowed;
+}
+
+uint32_t daemon_cpu_count(void) {
+    return (uint32_t)((daemon_millicpus() + 999) / 1000);
 }

@@ -16,10 +16,12 @@ uint64_t daemon_cgroup_memory_bytes(const char *root);
  * limit is taken to be the process's own, and the cache gets a quarter of it. Otherwise other
  * daemons may share the machine, and the cache gets a sixteenth, but at least 256 MiB. */
 uint64_t daemon_cgroup_cache_bytes(const char *root, uint64_t machine_bytes);
-/* Return the CPU quota rounded up to whole processors, or UINT64_MAX if there is none. */
-uint64_t daemon_cgroup_cpus(const char *root);
+/* Return the CPU quota in thousandths of a processor, or UINT64_MAX if there is none. */
+uint64_t daemon_cgroup_millicpus(const char *root);
 /* Return the number of processors in the affinity mask (which reflects cpusets), limited by the CPU
  * quota. The result is at least 1. */
 uint32_t daemon_cpu_count(void);
+/* The same in thousandths of a processor, without rounding the quota up. */
+uint64_t daemon_millicpus(void);
 
 #endif

@@ -1,1 +1,1 @@
-tc_library(daemon_rpc LINK daemon rpc proto base)
+tc_library(daemon_rpc LINK daemon daemon_events rpc proto base)

@@ -84,9 +84,11 @@ tc_err daemon_rpc_start(struct daemon_rpc *r, struct daemon *d) {
     r->rpc = r->all[0];
     pthread_mutex_init(&r->lock, NULL);
     r->tls = &d->tls;
-    daemon_health_init(&r->health, d);
     bind_metrics(r);
-    return TC_OK;
+    tc_err err = daemon_health_open(&r->health, d, r->rpc);
+    if (err != TC_OK)
+        daemon_rpc_stop(r);
+    return err;
 }
 
 /* Metrics can still be exported during the stop, which may last for the servers' grace period. */
@@ -98,6 +100,7 @@ void daemon_rpc_stop(struct daemon_rpc *r) {
     pthread_mutex_unlock(&r->lock);
     daemon_health_close(&r->health);
     stop_all(r);
+    daemon_health_deinit(&r->health);
 }
 
 static void poll_begin(void *user) {

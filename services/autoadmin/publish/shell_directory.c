@@ -6,6 +6,7 @@
 #include "cluster/catalog/fan.h"
 #include "cluster/catalog/stores.h"
 #include "core/cluster/format_levels.h"
+#include "daemon/events/events.h"
 #include "env/posix/posix.h"
 #include "proto/bytes.h"
 #include "proto/methods.h"
@@ -188,6 +189,38 @@ static uint64_t newest_version(const struct catalog *c, const struct shell_view 
     return newest;
 }
 
+/* Nodes rarely change their position, so the search begins at `likely`. */
+static const Tercet__Pb__DirectoryNode *find_node(const Tercet__Pb__Directory *d, const char *name,
+                                                  size_t likely) {
+    for (size_t i = 0; i < d->n_nodes; i++)
+        if (strcmp(d->nodes[(likely + i) % d->n_nodes]->node, name) == 0)
+            return d->nodes[(likely + i) % d->n_nodes];
+    return NULL;
+}
+
+static const char *describe_state(Tercet__Pb__DirectoryState state) {
+    return state == TERCET__PB__DIRECTORY_STATE__DIRECTORY_DOWN       ? "is unreachable"
+           : state == TERCET__PB__DIRECTORY_STATE__DIRECTORY_DRAINING ? "is being drained"
+           : state == TERCET__PB__DIRECTORY_STATE__DIRECTORY_FULL     ? "has a full or slow disk"
+                                                                      : "is in service again";
+}
+
+static void record_events(struct events *events, const Tercet__Pb__Directory *old,
+                          const Tercet__Pb__Directory *next) {
+    for (size_t i = 0; i < next->n_nodes; i++) {
+        const Tercet__Pb__DirectoryNode *n = next->nodes[i], *before = find_node(old, n->node, i);
+        if (before == NULL || before->state != n->state)
+            events_record(events, EVENT_NODE, n->node, "The node %s.",
+                          before ? describe_state(n->state) : "joined the cluster");
+    }
+    for (size_t i = 0; i < old->n_nodes; i++)
+        if (find_node(next, old->nodes[i]->node, i) == NULL)
+            events_record(events, EVENT_NODE, old->nodes[i]->node, "The node left the cluster.");
+    if (next->format_level > old->format_level)
+        events_record(events, EVENT_UPGRADE, /* node= */ "",
+                      "The upgrade to format level %u was finalized.", next->format_level);
+}
+
 /* Returns TC_OK without writing if the record is up to date. */
 static tc_err record_directory(struct shell_directory *d, struct catalog *c,
                                const struct shell_view *v, struct draft *draft, uint64_t now_ns) {
@@ -213,6 +246,8 @@ static tc_err record_directory(struct shell_directory *d, struct catalog *c,
     tc_buf_deinit(&data);
     if (err == TC_OK)
         d->recorded_ns = now_ns;
+    if (err == TC_OK && old)
+        record_events(d->events, old, &draft->directory);
     return err;
 }
 

@@ -23,6 +23,7 @@ enum {
 };
 
 struct shell_directory {
+    struct events *events; /* receives changes of the nodes and of the format level */
     uint64_t pushed_version;
     uint64_t pushed_ns;
     uint64_t recorded_ns;

@@ -4,6 +4,8 @@
 #include "shell_orders_private.h"
 #include "shell_shards.h"
 
+#include <inttypes.h>
+
 enum {
     ACTIONS_PER_ROUND_MAX = 16,
     NOTE_AFTER_MS = 2000, /* a shorter wait is not worth recording in the catalog */
@@ -126,6 +128,17 @@ static void log_action(const struct shell_order *o, struct daemon_log *log,
                      tc_err_name(err));
 }
 
+static void record_event(const Tercet__Pb__ReshapeOrder *m, struct events *events) {
+    if (m->n_parents == 1 && m->n_children == 2)
+        events_record(events, EVENT_SPLIT, /* node= */ "",
+                      "Group %" PRIu64 " was split into groups %" PRIu64 " and %" PRIu64 ".",
+                      m->parents[0], m->children[0], m->children[1]);
+    else if (m->n_parents == 2 && m->n_children == 1)
+        events_record(events, EVENT_MERGE, /* node= */ "",
+                      "Groups %" PRIu64 " and %" PRIu64 " were merged into group %" PRIu64 ".",
+                      m->parents[0], m->parents[1], m->children[0]);
+}
+
 /* Return why the action's error ends the operation, or NULL. */
 static const char *refusal_of(enum reshape_action_type type, tc_err err) {
     if (type == RESHAPE_RESERVE && err == TC_ELIMIT)
@@ -141,7 +154,8 @@ static void end_refused(struct shell_order *o, struct catalog *c, const struct s
 }
 
 static void advance_order(struct shell_order *o, struct catalog *c, const struct shell_view *v,
-                          struct daemon_log *log, uint32_t *done, uint32_t *failed) {
+                          struct daemon_log *log, struct events *events, uint32_t *done,
+                          uint32_t *failed) {
     struct reshape_view seen = shell_order_observe(o, v);
     for (int i = 0; i < ACTIONS_PER_ROUND_MAX; i++) {
         struct reshape_action a = reshape_next(&seen);
@@ -149,6 +163,8 @@ static void advance_order(struct shell_order *o, struct catalog *c, const struct
         const char *refusal = refusal_of(a.type, err);
         if (a.type != RESHAPE_WAIT)
             log_action(o, log, &a, err);
+        if (a.type == RESHAPE_ENTER && a.step == RESHAPE_RECORDING && err == TC_OK)
+            record_event(&o->message, events);
         if (refusal)
             end_refused(o, c, v, refusal);
         else if (a.type == RESHAPE_WAIT || needs_new_view(a.type) || err != TC_OK)
@@ -172,9 +188,10 @@ static bool is_in_view(const struct shell_order *o, const struct shell_view *v) 
 }
 
 void shell_orders_step(struct shell_orders *o, struct catalog *c, const struct shell_view *v,
-                       struct daemon_log *log, uint32_t *ret_done, uint32_t *ret_failed) {
+                       struct daemon_log *log, struct events *events, uint32_t *ret_done,
+                       uint32_t *ret_failed) {
     *ret_done = *ret_failed = 0;
     for (size_t i = 0; i < o->count; i++)
         if (is_in_view(&o->at[i], v))
-            advance_order(&o->at[i], c, v, log, ret_done, ret_failed);
+            advance_order(&o->at[i], c, v, log, events, ret_done, ret_failed);
 }

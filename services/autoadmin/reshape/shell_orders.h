@@ -5,6 +5,7 @@
 
 #include "../observe/shell_observe.h"
 #include "core/reshape/reshape.h"
+#include "daemon/events/events.h"
 #include "daemon/log.h"
 
 /* One operation and the version of its record. `message` is a shallow copy whose pointers may be
@@ -29,6 +30,7 @@ void shell_orders_read(struct shell_orders *o, struct shell_view *v);
 /* Advance the operations of the tables in the focus as far as possible. *ret_done counts the
  * actions that succeeded, and *ret_failed those that will be retried. */
 void shell_orders_step(struct shell_orders *o, struct catalog *c, const struct shell_view *v,
-                       struct daemon_log *log, uint32_t *ret_done, uint32_t *ret_failed);
+                       struct daemon_log *log, struct events *events, uint32_t *ret_done,
+                       uint32_t *ret_failed);
 
 #endif

@@ -1,10 +1,12 @@
-/* The files `history` and `peers`, in a store that holds the golden identity and descriptor. */
+/* The files `events`, `history` and `peers` of a store. */
 #include "golden.h"
 
 #include "engine/store/rollback/peer_history.h"
 #include "engine/store/rollback/rollback.h"
 #include "engine/store/runtime/file.h"
+#include "engine/store/store_events.h"
 #include "env/sim/sim.h"
+#include "proto/health.pb-c.h"
 
 enum {
     GID = 7,
@@ -77,7 +79,26 @@ static void test_history_and_peers(void **state) {
     sim_fs_free(disk);
 }
 
+static void test_events(void **state) {
+    (void)state;
+    struct sim_fs *disk = sim_fs_new(5);
+    struct tc_buf bytes = {0};
+    OK(tc_fs_mkdir(sim_fs_fs(disk), "d"));
+    check_saved_file(sim_fs_fs(disk), "events", "store/store-events-v1");
+    OK(store_load_events(sim_fs_fs(disk), "d", &bytes));
+    Tercet__Pb__EventBatch *batch = tercet__pb__event_batch__unpack(NULL, bytes.len, bytes.data);
+    assert_int_equal(batch->n_events, 1);
+    assert_int_equal(batch->events[0]->time_ms, 1700000000000);
+    assert_string_equal(batch->events[0]->kind, "restart");
+    assert_string_equal(batch->events[0]->node, "storage-a");
+    assert_string_equal(batch->events[0]->text, "The daemon started.");
+    tercet__pb__event_batch__free_unpacked(batch, NULL);
+    tc_buf_deinit(&bytes);
+    sim_fs_free(disk);
+}
+
 int history_formats(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_history_and_peers)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_history_and_peers),
+                                       cmocka_unit_test(test_events)};
     return cmocka_run_group_tests_name("history", tests, NULL, NULL);
 }

@@ -39,12 +39,12 @@ void test_cgroup_limits(void **state) {
     assert_int_equal(daemon_cgroup_cache_bytes(root, 1 << 30), 256 << 20);
     put(root, "sys/fs/cgroup/db.slice/tercet@storage.service/cpu.max", "max 100000\n");
     assert_true(daemon_cgroup_memory_bytes(root) == UINT64_MAX);
-    assert_true(daemon_cgroup_cpus(root) == UINT64_MAX);
+    assert_true(daemon_cgroup_millicpus(root) == UINT64_MAX);
     put(root, "sys/fs/cgroup/db.slice/memory.max", "4096\n");
     assert_int_equal(daemon_cgroup_cache_bytes(root, 1 << 30), 1024);
     put(root, "sys/fs/cgroup/db.slice/cpu.max", "250000 100000\n");
     assert_int_equal(daemon_cgroup_memory_bytes(root), 4096);
-    assert_int_equal(daemon_cgroup_cpus(root), 3);
+    assert_int_equal(daemon_cgroup_millicpus(root), 2500);
     put(root, "sys/fs/cgroup/db.slice/tercet@storage.service/memory.max", "1024\n");
     assert_int_equal(daemon_cgroup_memory_bytes(root), 1024);
 
@@ -54,9 +54,9 @@ void test_cgroup_limits(void **state) {
     put(root, "sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
     put(root, "sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
     assert_int_equal(daemon_cgroup_memory_bytes(root), 8192);
-    assert_true(daemon_cgroup_cpus(root) == UINT64_MAX);
+    assert_true(daemon_cgroup_millicpus(root) == UINT64_MAX);
     put(root, "sys/fs/cgroup/cpu/cpu.cfs_quota_us", "200000\n");
-    assert_int_equal(daemon_cgroup_cpus(root), 2);
+    assert_int_equal(daemon_cgroup_millicpus(root), 2000);
 
     assert_true(daemon_cpu_count() >= 1);
     assert_int_equal(nftw(root, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "engine/store/replica/replica.h"
 #include "engine/store/request/load.h"
 #include "engine/store/store_activity.h"
@@ -43,4 +44,20 @@ void store_take_activity(struct store *s, struct tc_buf *out) {
         append_replica(r, out);
         r->report.activity_use = r->request.use;
     }
+}
+
+uint32_t store_busiest_share(const struct store *s, struct tc_map *marks) {
+    uint64_t sum_ns = 0, max_ns = 0;
+    if (marks->count > 2 * s->replica_count) /* most belong to deleted replicas */
+        tc_map_deinit(marks);
+    for (size_t i = 0; i < s->replica_count; i++) {
+        const struct replica *r = s->replicas[i];
+        const uintptr_t mark = r->schedule.used_ns + 1; /* a map cannot hold 0 */
+        const uintptr_t before =
+            (uintptr_t)tc_map_put(marks, tc_map_u64_key(&r->group_id), (void *)mark);
+        const uint64_t used_ns = before != 0 && before < mark ? mark - before : 0;
+        sum_ns += used_ns;
+        max_ns = max_u64(max_ns, used_ns);
+    }
+    return sum_ns ? (uint32_t)(max_ns * 1000 / sum_ns) : 0;
 }

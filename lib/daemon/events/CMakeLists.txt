@@ -1,0 +1,1 @@
+tc_library(daemon_events LINK env_posix proto base pthread)

@@ -1,0 +1,184 @@
+#include "daemon/rpc/event_exchange.h"
+
+#include "base/array.h"
+#include "daemon/discovery.h"
+#include "env/posix/posix.h"
+#include "proto/arena.h"
+#include "proto/methods.h"
+#include "rpc/unary.h"
+
+#include <semaphore.h>
+#include <stdio.h>
+
+enum {
+    PEERS_MAX = 256,
+};
+
+struct peer {
+    struct event_exchange *exchange;
+    char address[RPC_NAME_BYTES_MAX];
+    uint64_t history_id, received; /* the position in its history */
+    uint64_t sent, sending;        /* sequences of this daemon's history */
+    bool is_listed;
+    bool is_polled;
+    bool lacks_history; /* an older release, which sends its whole report instead */
+};
+
+struct event_exchange {
+    struct events *events;
+    struct rpc *rpc;
+    const char **entries; /* of the options */
+    size_t entry_count;
+    struct peer *peers;
+    size_t peer_count, turn;
+    sem_t completed; /* a peer belongs to its call until this is posted */
+};
+
+/* These options connect all kinds of daemon, and only where connections exist anyway. */
+static bool names_peers(const struct daemon_option *row) {
+    static const char *const names[] = {"storage", "memds", "peers", "gac", "archiver", "scrubber"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strcmp(row->name, names[i]) == 0)
+            return row->type == DAEMON_OPTION_ADDRS;
+    return false;
+}
+
+static void add_entries(struct event_exchange *x, const struct daemon_addrs *addrs) {
+    for (size_t i = 0; i < addrs->count; i++) {
+        TC_GROW(x->entries, x->entry_count);
+        x->entries[x->entry_count++] = addrs->items[i];
+    }
+}
+
+struct event_exchange *event_exchange_new(struct events *events, struct rpc *rpc,
+                                          const struct daemon_options *options) {
+    struct event_exchange *x = tc_calloc(1, sizeof *x);
+    x->events = events;
+    x->rpc = rpc;
+    (void)sem_init(&x->completed, 0, 0);
+    for (size_t g = 0; g < options->group_count; g++) {
+        const struct daemon_option_table *t = &options->groups[g].table;
+        for (const struct daemon_option *row = t->rows; row && row < t->rows + t->count; row++)
+            if (names_peers(row))
+                add_entries(x,
+                            (const void *)((const char *)options->groups[g].values + row->offset));
+    }
+    return x;
+}
+
+void event_exchange_free(struct event_exchange *x) {
+    if (x == NULL)
+        return;
+    (void)sem_destroy(&x->completed);
+    free((void *)x->entries);
+    free(x->peers);
+    free(x);
+}
+
+/* ---- the peers */
+
+static void list_peer(struct event_exchange *x, const char *address) {
+    size_t at = 0;
+    while (at < x->peer_count && strcmp(x->peers[at].address, address) != 0)
+        at++;
+    if (at == PEERS_MAX)
+        return;
+    if (at == x->peer_count) {
+        TC_GROW(x->peers, x->peer_count);
+        x->peers[x->peer_count++] = (struct peer){.exchange = x};
+        snprintf(x->peers[at].address, sizeof x->peers[at].address, "%s", address);
+    }
+    x->peers[at].is_listed = true;
+}
+
+static void list_entry(struct event_exchange *x, const char *entry) {
+    const char *name = daemon_discovery_name(entry);
+    struct daemon_discovered found = {0};
+    if (name == NULL)
+        list_peer(x, entry);
+    else if (daemon_discovery_resolve(name, &found, /* ret_why= */ NULL) == TC_OK)
+        for (size_t i = 0; i < found.count; i++)
+            list_peer(x, found.addresses[i]);
+}
+
+void event_exchange_refresh(struct event_exchange *x) {
+    size_t kept = 0;
+    for (size_t i = 0; i < x->peer_count; i++) /* a failing name server removes no live peer */
+        x->peers[i].is_listed = rpc_unary_connected(x->rpc, x->peers[i].address);
+    for (size_t i = 0; i < x->entry_count; i++)
+        list_entry(x, x->entries[i]);
+    for (size_t i = 0; i < x->peer_count; i++)
+        if (x->peers[i].is_listed)
+            x->peers[kept++] = x->peers[i];
+    x->peer_count = kept;
+    if (kept > 0)
+        x->peers[x->turn++ % kept].is_polled = true;
+}
+
+/* ---- the client */
+
+static void receive(struct peer *p, const Tercet__Pb__EventBatch *batch) {
+    const bool lacks_earlier_events = p->sent > 0 && batch->history_id != p->history_id;
+    events_merge(p->exchange->events, EVENTS_ALL_KINDS, batch, posix_wall_ms());
+    p->sent = lacks_earlier_events ? 0 : p->sending;
+    p->history_id = batch->history_id;
+    p->received = batch->sequence;
+}
+
+static void on_reply(void *user, const struct rpc_reply *r) {
+    struct peer *p = user;
+    struct tc_arena arena = {0};
+    const Tercet__Pb__HealthReply *reply =
+        r->err == TC_OK
+            ? proto_arena_unpack(&arena, &tercet__pb__health_reply__descriptor, r->payload)
+            : NULL;
+    p->lacks_history = reply ? reply->events == NULL : r->err == TC_EUNSUPPORTED;
+    p->is_polled = reply == NULL && !p->lacks_history;
+    if (reply && reply->events)
+        receive(p, reply->events);
+    tc_arena_deinit(&arena);
+    (void)sem_post(&p->exchange->completed);
+}
+
+static tc_err call_peer(struct event_exchange *x, struct peer *p, uint32_t deadline_ms) {
+    struct tc_arena arena = {0};
+    Tercet__Pb__HealthRequest request = TERCET__PB__HEALTH_REQUEST__INIT;
+    request.events = events_after(x->events, p->sent, &arena);
+    p->sending = request.events->sequence;
+    request.events->history_id = p->history_id;
+    request.events->sequence = p->received;
+    const tc_err err = rpc_unary(x->rpc, p->address, RPC_DAEMON_HEALTH,
+                                 proto_arena_pack(&arena, &request.base), deadline_ms, on_reply, p);
+    tc_arena_deinit(&arena);
+    return err;
+}
+
+void event_exchange_run(struct event_exchange *x, uint32_t deadline_ms) {
+    const uint64_t sequence = events_sequence(x->events);
+    size_t calls = 0;
+    for (size_t i = 0; i < x->peer_count; i++) {
+        struct peer *p = &x->peers[i];
+        if (p->is_polled || (p->sent < sequence && !p->lacks_history) ||
+            !rpc_unary_connected(x->rpc, p->address))
+            calls += call_peer(x, p, deadline_ms) == TC_OK;
+    }
+    while (calls > 0)
+        calls -= sem_wait(&x->completed) == 0;
+}
+
+/* ---- the server */
+
+void event_exchange_serve(struct events *events, struct rpc_call *call,
+                          const Tercet__Pb__EventBatch *request) {
+    /* Routers and canaries witness no other kinds, so their certificates cannot forge them. */
+    const unsigned kinds = rpc_call_role(call) == RPC_ROLE_UNRESTRICTED
+                               ? EVENTS_ALL_KINDS
+                               : 1U << EVENT_RESTART | 1U << EVENT_VERSION;
+    const uint64_t known = request->history_id == events_id(events) ? request->sequence : 0;
+    struct tc_arena arena = {0};
+    Tercet__Pb__HealthReply reply = TERCET__PB__HEALTH_REPLY__INIT;
+    events_merge(events, kinds, request, posix_wall_ms());
+    reply.events = events_after(events, known, &arena);
+    rpc_call_reply(call, TC_OK, proto_arena_pack(&arena, &reply.base));
+    tc_arena_deinit(&arena);
+}

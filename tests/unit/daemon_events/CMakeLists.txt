@@ -1,0 +1,1 @@
+tc_test(daemon_events LINK daemon_events)
