@@ -2,7 +2,9 @@
 
 #include "cli/region/region_health_print.h"
 #include "cluster/emit/emit.h"
+#include "cluster/status/load.h"
 #include "daemon/kinds.h"
+#include "load_print.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -165,6 +167,7 @@ static void print_warnings(struct status *s) {
 static void print_text(struct status *s, const struct status_summary *m) {
     print_verdict(s);
     print_summary(s, m);
+    load_print(s);
     if (s->replication) {
         printf("\n");
         region_health_print(s->replication, GLOBAL_TABLES_SHOWN_MAX);
@@ -228,6 +231,7 @@ static void print_json(const struct status *s, const struct status_summary *m) {
     emit_rounded("iterator_age_s", m->iterator_age_s);
     emit_rounded("trigger_iterator_age_s", m->trigger_iterator_age_s);
     region_health_emit(s->replication);
+    load_emit(s);
     print_json_findings(s, "problems", /* is_problem= */ true);
     print_json_findings(s, "warnings", /* is_problem= */ false);
     emit_array("daemons");

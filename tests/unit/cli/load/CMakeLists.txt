@@ -1,0 +1,1 @@
+tc_test(cli_load LINK status)
