@@ -9,6 +9,7 @@ extern const struct command local_command, init_command, install_command, certif
 extern const struct command status_command, health_command, availability_command, nodes_command,
     tables_command, partitions_command, top_command, hot_command, transactions_command,
     heal_command;
+extern const struct command events_command, support_bundle_command;
 extern const struct command drain_command, move_command, transfer_command, split_command,
     merge_command, operations_command;
 extern const struct command archive_command, scrub_command, recover_command, restore_command;

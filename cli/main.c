@@ -24,6 +24,7 @@ static const struct section {
     {"Monitor",
      {&status_command, &health_command, &availability_command, &nodes_command, &tables_command,
       &partitions_command, &top_command, &hot_command, &transactions_command, &heal_command}},
+    {"Investigate", {&events_command, &support_bundle_command}},
     {"Manage nodes and partitions",
      {&drain_command, &move_command, &transfer_command, &split_command, &merge_command,
       &operations_command}},

@@ -10,6 +10,8 @@ struct cluster;
 /* Collect the reports; blocks for a few seconds at most. Returns false after printing an error
  * if the list of daemons is unusable. */
 bool status_gather(const struct cluster *c, struct status *ret_status);
+/* Return an address for each daemon, or NULL if it sent no report. The list is in s->arena. */
+const char **status_responding(struct status *s);
 void status_print(struct status *s, bool json);
 
 #endif

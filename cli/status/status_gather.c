@@ -62,3 +62,10 @@ bool status_gather(const struct cluster *c, struct status *ret_status) {
     status_request_reports(s, c->rpc, CLUSTER_DEADLINE_MS);
     return true;
 }
+
+const char **status_responding(struct status *s) {
+    const char **addresses = tc_arena_calloc(&s->arena, s->daemon_count + 1, sizeof *addresses);
+    for (size_t i = 0; i < s->daemon_count; i++)
+        addresses[i] = s->daemons[i].report ? s->daemons[i].address : NULL;
+    return addresses;
+}
