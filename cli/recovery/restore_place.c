@@ -183,10 +183,13 @@ static bool is_cluster_stopped(const char *config) {
             fprintf(stderr, "tercet restore: %s is running at %s\n", c.reports[i]->node,
                     c.storage[i]);
     if (responded > 0)
-        fprintf(stderr, "The cluster is still running, so nothing was done. To continue with the "
-                        "surviving disks, use `tercet recover`.\n"
-                        "If all data is lost, stop the storage nodes on every machine first:  "
-                        "systemctl stop 'tercet@storage*'\n");
+        fprintf(stderr,
+                "The cluster is still running, so nothing was done. To continue with the "
+                "surviving disks, use `tercet recover`.\n"
+                "If all data is lost, stop the storage nodes %s\n",
+                connect_deployment()->kind == DEPLOYMENT_COMPOSE
+                    ? "first:  docker/compose.sh down"
+                    : "on every machine first:  systemctl stop 'tercet@storage*'");
     cluster_close(&c);
     return responded == 0;
 }
@@ -284,6 +287,9 @@ static bool find_machine(const char *config, const struct restore_place_options 
              "If any memds or router still runs, first stop all of them: their caches are newer "
              "than the restore point.",
              has_extra_nodes ? " tercet@storage-extra1 tercet@storage-extra2" : "");
+    if (connect_deployment()->kind == DEPLOYMENT_COMPOSE)
+        snprintf(ret->next, sizeof ret->next,
+                 "    docker/compose.sh up -d\n\n`docker/cluster.sh restore` does this by itself.");
     return true;
 }
 

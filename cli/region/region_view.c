@@ -81,7 +81,7 @@ const char *region_view_name(const struct region_view *v) {
     static const char *const ways[] = {
         [DEPLOYMENT_SYSTEMD] = "use `tercet init DIRECTORY --region NAME`",
         [DEPLOYMENT_LOCAL] = "use `tercet local up --regions LIST`",
-        [DEPLOYMENT_COMPOSE] = "see the section on regions in docker/README.md",
+        [DEPLOYMENT_COMPOSE] = "use `docker/cluster.sh setup --region NAME`",
         [DEPLOYMENT_KUBERNETES] = "set region.name in the chart's values"};
     region_fail(
         "no tercet-replicator is running; check `tercet status`. To make this cluster a region, %s",

@@ -167,7 +167,8 @@ def test_daemon_down(datacenter, ledger):
     book.run(C, "tercet status", "gac-c does not respond", codes=(1,))
     book.run(C, "tercet health", "not ready: gac-c", codes=(1,))
     book.run(C, "journalctl -u tercet@storage -n 5", "level=")
-    on(datacenter, [C], "systemctl start tercet@gac")
+    book.run(C, "systemctl start tercet@storage", example=("storage", "gac"))
+    book.run(C, "systemctl restart tercet@storage", example=("storage", "gac"))
     assert_healthy(datacenter)
 
 

@@ -195,7 +195,7 @@ static void warn_of_single_instances(struct status *s) {
     static const struct status_advice single = {
         "",
         "Add a second instance. `tercet init` does so if the archive and the buckets are on S3; in "
-        "Compose, use --scale.",
+        "Compose, run `docker/cluster.sh scale SERVICE 2`.",
         "docs/operating/deployment.md"};
     static const struct status_advice alone = {
         "", "Add two machines with `tercet init DIRECTORY b=HOST c=HOST`.",

@@ -117,9 +117,12 @@ static struct deployment_text pod_name(const struct deployment_daemon *daemon) {
 }
 
 /* A cluster on one machine has two further storage nodes, whose units are named after them. */
+static bool is_extra(const struct deployment_daemon *daemon) {
+    return has_name(daemon) && strncmp(daemon->node, "storage-extra", 13) == 0;
+}
+
 static struct deployment_text unit_name(const struct deployment_daemon *daemon) {
-    const bool is_extra = has_name(daemon) && strncmp(daemon->node, "storage-extra", 13) == 0;
-    return word(is_extra ? daemon->node : daemon->role);
+    return word(is_extra(daemon) ? daemon->node : daemon->role);
 }
 
 /* Return the prefix that runs a command on the machine at `address`. */
@@ -225,6 +228,17 @@ add_container(const char *role, const struct deployment_daemon *existing, size_t
                 count_instances(service.text, existing, count) + 1);
 }
 
+/* Every machine runs a router and a storage node. One machine can grow only to three. */
+static struct deployment_text add_machines(bool is_storage,
+                                           const struct deployment_daemon *existing, size_t count) {
+    bool is_one_machine = count == 1;
+    for (size_t i = 0; i < count; i++)
+        is_one_machine |= is_extra(&existing[i]);
+    if (is_one_machine)
+        return text("tercet init DIRECTORY b=HOST c=HOST");
+    return text("tercet init DIRECTORY ZONE=HOST%s", is_storage ? " ZONE=HOST ZONE=HOST" : "");
+}
+
 /* The releases "db" and "db-tercet" both name their objects "db-tercet". */
 static const char *helm_release(const struct deployment *d) {
     const char *found = strstr(d->name, "tercet");
@@ -249,7 +263,7 @@ struct deployment_text deployment_add(const struct deployment *d, const char *ro
     if (d->kind == DEPLOYMENT_LOCAL && is_storage)
         return deployment_tercet(d, text("local up --nodes-per-zone %zu", wanted).text);
     if (d->kind == DEPLOYMENT_SYSTEMD && (is_storage || strcmp(role, "router") == 0))
-        return text("tercet init DIRECTORY ZONE=HOST%s", is_storage ? " ZONE=HOST ZONE=HOST" : "");
+        return add_machines(is_storage, existing, count);
     return (struct deployment_text){""};
 }
 

@@ -312,7 +312,9 @@ static void check_resources(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
         memory = {"TercetMemoryShort", "Raise the limit, or lower --cache-bytes.",
                   "docs/runbooks/daemon-down.md"},
-        files = {"TercetFilesShort", "Raise LimitNOFILE.", "docs/runbooks/daemon-down.md"},
+        files = {"TercetFilesShort",
+                 "Raise its limit of open files: LimitNOFILE in systemd, or ulimits in Compose.",
+                 "docs/runbooks/daemon-down.md"},
         ends = {"TercetCertificateEnds", "Run `tercet certificates renew DIRECTORY`.",
                 "docs/runbooks/certificates.md"},
         ended = {"TercetCertificateEnded", "Run `tercet certificates renew DIRECTORY` now.",

@@ -34,6 +34,7 @@ static void systemd_commands_run_on_the_daemons_machine(void **state) {
     expect(deployment_log(&d, &nodes[1]), "ssh root@fd00::2 journalctl -n 50 -u tercet@storage");
     expect(deployment_restart(&d, &nodes[2]), "systemctl restart tercet@storage");
     expect(deployment_start(&d, &nodes[3]), "ssh root@db1 systemctl start tercet@storage-extra1");
+    expect(deployment_add(&d, "storage", nodes, 4), "tercet init DIRECTORY b=HOST c=HOST");
     expect(deployment_page(&d, PAGE), "/usr/share/tercet/" PAGE);
 }
 
