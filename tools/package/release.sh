@@ -13,7 +13,7 @@ begin() { step=$1 && echo "== $step"; }
 
 begin "install Helm and the SPDX tools"
 helm=$(tests/helm/programs.sh --helm-only)/helm
-validator=$(tools/test/conda_programs.sh spdx-tools=0.8.5)/pyspdxtools
+validator=$(tools/test/conda_programs.sh spdx-tools=0.8.5 python=3.12)/pyspdxtools # its dependencies fail on Python 3.15
 
 begin "unpack the package"
 version=$(dpkg-deb --field "$package" Version)
