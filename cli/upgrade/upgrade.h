@@ -16,6 +16,7 @@ struct upgrade_figures {
     double failed;   /* those that failed with a server error */
     double probes;   /* requests that the canaries sent */
     double probes_failed;
+    double probes_lost;    /* failed probes that got no response at all */
     double contradictions; /* reads that contradict an acknowledged write */
     double latency_s;      /* total latency of the successful probes */
     double responses;
@@ -44,6 +45,7 @@ struct upgrade_target {
     size_t count;         /* number of parts, which are upgraded in order */
     size_t figures_count; /* number of daemons that report metrics */
     uint64_t poll_ms;     /* polling interval while waiting for health */
+    uint64_t dns_ms;      /* how long canaries may keep the old address of a replaced router */
     const char *(*name)(void *user, size_t part);
     /* Restart a part with the new programs, or with the old ones if `back` is set. */
     bool (*replace)(void *user, size_t part, bool back, char ret_why[UPGRADE_REASON_BYTES]);
@@ -107,6 +109,9 @@ struct upgrade_figures upgrade_figures_since(const struct upgrade_figures *befor
 /* Compare two periods. Returns true, with the reason in ret_why, if the second is worse. */
 bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_figures *now,
                    char ret_why[UPGRADE_REASON_BYTES]);
+/* Return true if lost probes, perhaps with slow responses, are all that makes the second period
+ * worse. */
+bool upgrade_has_only_lost_probes(const struct upgrade_figures *before, struct upgrade_figures now);
 
 /* A script passes the baseline from one command to the next as a list of numbers. */
 void upgrade_baseline_format(const struct upgrade_baseline *b,

@@ -8,6 +8,7 @@
 
 enum {
     POLL_MS = 500,
+    DNS_MS = 90000, /* libcurl caches an address for 60 s, and Kubernetes for 30 s */
 };
 
 struct target {
@@ -81,9 +82,10 @@ static enum upgrade_state check_health(void *user, size_t latest, struct upgrade
 /* Initialize `t` and wait. Returns false after printing why the cluster is not healthy. */
 static bool open_healthy(struct target *t, const struct cluster *c, size_t daemons_min) {
     char why[UPGRADE_REASON_BYTES] = "";
-    *t = (struct target){.base = {.user = t, .poll_ms = POLL_MS, .check = check_health},
-                         .cluster = c,
-                         .daemons_min = daemons_min};
+    *t = (struct target){
+        .base = {.user = t, .poll_ms = POLL_MS, .dns_ms = DNS_MS, .check = check_health},
+        .cluster = c,
+        .daemons_min = daemons_min};
     if (upgrade_wait_until_healthy(&t->base, SIZE_MAX, why))
         return true;
     fprintf(stderr, "tercet upgrade: the cluster fails the health check: %s\n", why);

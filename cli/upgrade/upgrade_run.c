@@ -43,6 +43,7 @@ static struct upgrade_figures measure_period(const struct upgrade_target *t, uin
         sum.failed += f.failed;
         sum.probes += f.probes;
         sum.probes_failed += f.probes_failed;
+        sum.probes_lost += f.probes_lost;
         sum.contradictions += f.contradictions;
         sum.latency_s += f.latency_s;
         sum.responses += f.responses;
@@ -79,9 +80,15 @@ static bool is_only_slow(const struct upgrade_figures *before, struct upgrade_fi
 
 bool upgrade_watch(const struct upgrade_target *t, size_t latest,
                    const struct upgrade_baseline *baseline, char ret_why[UPGRADE_REASON_BYTES]) {
-    struct upgrade_figures now = measure_period(t, baseline->watch_s);
-    for (int again = 0; again < SLOW_AGAIN && is_only_slow(&baseline->figures, now); again++)
+    const uint64_t resolved_ms = posix_mono_ms() + t->dns_ms;
+    struct upgrade_figures now;
+    int slow_periods = 0;
+    for (bool again = true; again;) {
+        bool may_be_stale = posix_mono_ms() < resolved_ms;
         now = measure_period(t, baseline->watch_s);
+        again = (may_be_stale && upgrade_has_only_lost_probes(&baseline->figures, now)) ||
+                (is_only_slow(&baseline->figures, now) && slow_periods++ < SLOW_AGAIN);
+    }
     printf("%.0f requests since, %.0f failed; latency of the canaries %.1f ms\n", now.requests,
            now.failed, now.responses > 0 ? now.latency_s / now.responses * 1e3 : 0);
     (void)fflush(stdout);

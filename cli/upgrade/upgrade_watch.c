@@ -54,6 +54,9 @@ void upgrade_figures_add(struct upgrade_figures *f, const char *metrics) {
         f->probes += probes;
         f->probes_failed +=
             probes - value_of(metrics, len, "tercet_canary_requests_total", "outcome=\"ok\"");
+        f->probes_lost +=
+            value_of(metrics, len, "tercet_canary_requests_total", "outcome=\"timeout\"") +
+            value_of(metrics, len, "tercet_canary_requests_total", "outcome=\"unreachable\"");
         f->contradictions += value_of(metrics, len, "tercet_canary_inconsistent_total", NULL);
         f->latency_s += value_of(metrics, len, "tercet_canary_request_seconds_sum", NULL);
         f->responses += value_of(metrics, len, "tercet_canary_request_seconds_count", NULL);
@@ -72,6 +75,7 @@ struct upgrade_figures upgrade_figures_since(const struct upgrade_figures *befor
         .failed = counter_delta(before->failed, now->failed),
         .probes = counter_delta(before->probes, now->probes),
         .probes_failed = counter_delta(before->probes_failed, now->probes_failed),
+        .probes_lost = counter_delta(before->probes_lost, now->probes_lost),
         .contradictions = counter_delta(before->contradictions, now->contradictions),
         .latency_s = counter_delta(before->latency_s, now->latency_s),
         .responses = counter_delta(before->responses, now->responses),
@@ -112,6 +116,17 @@ bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_fi
                  "a response takes %.0f ms, compared with %.0f ms before", latency_s * 1e3,
                  latency_before_s * 1e3);
     return ret_why[0] != '\0';
+}
+
+bool upgrade_has_only_lost_probes(const struct upgrade_figures *before,
+                                  struct upgrade_figures now) {
+    char why[UPGRADE_REASON_BYTES];
+    now.latency_s = 0;
+    if (now.probes_lost == 0 || !upgrade_worse(before, &now, why))
+        return false;
+    now.probes_failed -= now.probes_lost;
+    now.responses = before->responses;
+    return !upgrade_worse(before, &now, why);
 }
 
 /* ---- the baseline as text */

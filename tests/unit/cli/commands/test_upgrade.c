@@ -41,6 +41,14 @@ void a_few_failures_are_tolerated(void **state) {
     now = usual;
     now.responses = 3; /* the other probes are still waiting */
     assert_string_equal(verdict(now), "the canaries got 3 responses, compared with 60 before");
+
+    now.probes_failed = now.probes_lost = 20; /* the routers may have new addresses */
+    assert_true(upgrade_has_only_lost_probes(&usual, now));
+    now.failed = 30;
+    assert_false(upgrade_has_only_lost_probes(&usual, now));
+    now.failed = 0, now.probes_failed = 40;
+    assert_false(upgrade_has_only_lost_probes(&usual, now));
+    assert_false(upgrade_has_only_lost_probes(&usual, usual));
 }
 
 void metrics_are_summed(void **state) {
@@ -53,7 +61,7 @@ void metrics_are_summed(void **state) {
                             "tercet_canary_request_seconds_count{router=\"a\",op=\"put\"} 7");
     upgrade_figures_add(&f, "tercet_router_failed_total 3\ntercet_router_failed_total_x 9\n");
     assert_true(f.probes == 9 && f.probes_failed == 2 && f.responses == 7 && f.latency_s == 0.5);
-    assert_true(f.failed == 3);
+    assert_true(f.failed == 3 && f.probes_lost == 2);
 
     struct upgrade_figures anew = {.probes = 4}, since = upgrade_figures_since(&f, &anew);
     assert_true(since.probes == 4); /* it was restarted */
