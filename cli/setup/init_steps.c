@@ -32,7 +32,8 @@ static void print_warnings(const struct plan *p) {
                 "backups and streams\nstop while that machine is down. If its disk is lost, so are "
                 "all backups, "
                 "and large tables must be copied\nto new ones. For production, create the cluster "
-                "with --archive s3://BUCKET/PREFIX?endpoint=URL.\n\n",
+                "with --archive s3://BUCKET/PREFIX?endpoint=URL,\nor see "
+                "docs/operating/scaling.md#move-the-archive-to-s3.\n\n",
                 first);
     else if (p->buckets[0] == '\0')
         fprintf(stderr,
