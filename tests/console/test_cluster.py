@@ -1,4 +1,4 @@
-"""The Overview and Nodes pages, and the runbooks."""
+"""The Overview, Nodes and Events pages, and the runbooks."""
 import json
 import os
 import pathlib
@@ -19,6 +19,7 @@ REPORTED_WITHIN_S = 5
 HEALED_WITHIN_MS = 60_000
 # The verdict itself depends on the machine, because slow requests count as a problem.
 ALL_READY = re.compile(r"\b(\d+) of \1 daemons are ready")
+HEALTHY = {"problems": 0, "causes": [], "effect": {"code": "served", "text": "All tables are served."}}
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
@@ -47,7 +48,7 @@ def expect_reported(page, node, pid, signal_number):
         pass
     began = time.monotonic()
     os.kill(pid, signal_number)
-    page.wait_for_function("(text) => document.body.textContent.includes(text)", arg=f"{node} does not respond", polling=50)
+    page.wait_for_function("(text) => document.querySelector('.verdict dd')?.textContent.includes(text)", arg=node, polling=50)
     elapsed_s = time.monotonic() - began
     print(f"{signal_number.name} was reported after {elapsed_s:.1f} s")
     assert elapsed_s < REPORTED_WITHIN_S
@@ -72,18 +73,33 @@ def test_a_reader_sees_the_daemons_of_tercet_status(reader, cluster):
 
 def test_the_cluster_is_hidden_without_permission(browse, user_key):
     console = browse(key=user_key("dynamodb:*"))
-    for view in ("health", "nodes", "busiest_tables"):
+    for view in ("health", "nodes", "busiest_tables", "events"):
         assert "AccessDenied" in console.api(f"views/{view}").json()["__type"]
     expect(console.open("/nodes").get_by_text("Access denied")).to_have_count(1)
 
 
 def test_the_verdict_is_withdrawn_when_it_cannot_be_refreshed(console):
-    console.respond("views/health", console.api("views/health").json() | {"problems": 0, "warnings": 0, "findings": []})
+    console.respond("views/health", console.api("views/health").json() | HEALTHY)
     verdict = console.open("/").get_by_text("The cluster is healthy")
     expect(verdict).to_be_visible()
     console.fail("views/health")
     expect(verdict).to_have_count(0)
+    expect(console.page.get_by_text("Availability now")).to_have_count(0)
     console.check("overview-failing")
+
+
+def test_the_load_of_each_service_and_what_to_scale(reader):
+    page = reader.open("/")
+    routers = page.get_by_role("table", name="Load").get_by_role("row").filter(has_text="router")
+    expect(routers.get_by_role("cell")).to_have_text(["router", "2", re.compile(r"\d+%"), re.compile(r"\d\.\d\d"), re.compile("MiB")], timeout=HEALED_WITHIN_MS)
+
+    health, command = reader.api("views/health").json() | HEALTHY, "docker/cluster.sh scale router 3"
+    health["load"]["advice"] = {"text": "The router service is the bottleneck.", "action": "Add an instance.", "command": command}
+    reader.respond("views/health", health | {"addCommands": {"router": command, "canary": ""}})
+    expect(page.get_by_role("status").filter(has_text="bottleneck").locator("code")).to_have_text(command)
+    page.get_by_text("Add an instance", exact=True).click()
+    expect(page.locator("details[open] code")).to_have_text([command])
+    reader.check("overview-saturated")
 
 
 def test_copies_upgrades_and_awkward_names_are_shown(console):
@@ -145,7 +161,7 @@ def test_a_hung_node_is_reported_with_its_runbook(browse, spare_nodes):
     expect(page.get_by_text(ALL_READY)).to_be_visible()
     try:
         expect_reported(page, "storage-c", pid, signal.SIGSTOP)
-        expect(page.get_by_text(re.compile(r"The cluster has \d+ problem"))).to_be_visible()
+        expect(page.locator(".verdict h2")).to_contain_text("All tables are served")
         stores = console.api("views/nodes").json()["stores"]
         assert [store["node"] for store in stores if store["state"] == "silent"] == ["storage-c"]
         console.check("overview-problem")
@@ -177,4 +193,11 @@ def test_a_killed_node_is_reported_and_its_groups_heal(browse, spare_nodes):
     assert "orders" in {replica["table"] for replica in cluster.status("storage-b2")["replicas"]}
     cluster.one("start", victim)
     expect(store_row(page, victim)).to_contain_text("Up")
-    expect(page.get_by_text(f"{victim} does not respond")).to_have_count(0)
+    expect(page.locator(".verdict dd").filter(has_text=victim)).to_have_count(0)
+
+    page.get_by_role("link", name="Events").click()
+    page.get_by_label("Kind").select_option(label="Healing")
+    events = page.get_by_role("table", name="Events")
+    expect(events).to_contain_text("storage-b2")
+    assert set(events.locator(".badge").all_text_contents()) == {"Healing"}
+    console.check("events")

@@ -13,7 +13,7 @@ from waiting import let_time_pass
 
 pytestmark = pytest.mark.skipif("not config.option.screenshots", reason="takes minutes; pass --screenshots=DIR")
 
-CLUSTER_PAGES = ["/", "/tables", "/backups", "/nodes", "/requests", "/access/users", "/access/groups", "/access/roles"]
+CLUSTER_PAGES = ["/", "/tables", "/backups", "/nodes", "/events", "/requests", "/access/users", "/access/groups", "/access/roles"]
 TABLE_PAGES = [f"/tables/orders/{tab}" for tab in ("overview", "items", "indexes", "heatmap", "stream", "backups", "settings")]
 DETAIL_PAGES = ["/access/users/alice", "/access/groups/support", "/access/roles/billing", "/access/policies/arn:aws:iam::aws:policy%2FAWSDenyAll"]
 INDEX = {"IndexName": "by-status", "KeySchema": [{"AttributeName": "status", "KeyType": "HASH"}], "Projection": {"ProjectionType": "ALL"}}

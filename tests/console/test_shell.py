@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 from conftest import KEY, SECRET
 from principals import client_as
 
-PAGES = ("Tables", "PartiQL", "Backups", "Nodes", "Requests", "Access", "Overview")
+PAGES = ("Tables", "PartiQL", "Backups", "Nodes", "Events", "Requests", "Access", "Overview")
 
 
 def heading(page):

@@ -120,7 +120,7 @@ static enum load_limit limit_of(const struct status *s, const struct status_daem
     return has_spare_cpu(d) ? LOAD_INSTANCES : LOAD_MACHINE;
 }
 
-static struct deployment_text add_command(const struct status *s, const char *role) {
+struct deployment_text load_add_command(const struct status *s, const char *role) {
     struct deployment_daemon *existing = tc_calloc(s->daemon_count, sizeof *existing);
     size_t count = 0;
     for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++)
@@ -195,7 +195,7 @@ static void advise(const struct status *s, struct instance in, struct load_advic
              in.saturation * 100, limits[a->limit].reason);
     const struct remedy r = remedy_for(s, d, a->limit);
     if (r.adds_instance)
-        a->command = add_command(s, d->role);
+        a->command = load_add_command(s, d->role);
     if (r.inspect)
         snprintf(a->action, sizeof a->action, "%s `%s`.", r.text,
                  deployment_tercet(&s->deployment, r.inspect).text);

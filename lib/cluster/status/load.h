@@ -49,6 +49,8 @@ struct load {
 };
 
 struct load load_assess(const struct status *s);
+/* Return the command that adds an instance of a role. It is empty if the deployment has none. */
+struct deployment_text load_add_command(const struct status *s, const char *role);
 /* Write the member "load" of the current object (cluster/emit). */
 void load_emit(const struct status *s);
 

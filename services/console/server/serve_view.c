@@ -100,10 +100,12 @@ static struct view view_for(struct job *j) {
         .rpc = config->rpc,
         .roster = j->server->roster,
         .catalog = &j->worker->catalog,
+        .deployment = &j->server->deployment,
         .cluster = config->daemon->common.cluster,
         .region = config->options->region,
         .local = config->options->local,
-        .tls = config->daemon->tls.tls_cert[0] != '\0',
+        .tls_cert = config->daemon->tls.tls_cert,
+        .tls_ca = config->daemon->tls.tls_ca,
         .cache = j->server->cache,
         .holds = &j->holds,
     };

@@ -12,6 +12,7 @@
 #include "proto/arena.h"
 
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 
 #define API_PREFIX "/api/"
@@ -146,10 +147,22 @@ void server_handle(void *user, struct http_request *r) {
         job_respond(j);
 }
 
+/* A local cluster's list of daemons is DIRECTORY/NODE/daemons. */
+static struct deployment detect_deployment(const struct server_config *config) {
+    const struct console_options *o = config->options;
+    char path[DEPLOYMENT_PATH_BYTES];
+    snprintf(path, sizeof path, "%s", o->daemons_file);
+    return deployment_detect(
+        (struct deployment_facts){.local_directory = o->local ? dirname(dirname(path)) : NULL,
+                                  .cluster = config->daemon->common.cluster,
+                                  .storage = o->storage.items[0]});
+}
+
 struct server *server_start(const struct server_config *config) {
     const struct console_options *o = config->options;
     struct server *s = tc_calloc(1, sizeof *s);
     s->config = *config;
+    s->deployment = detect_deployment(config);
     struct origin_authority listen;
     if (origin_parse_authority(tc_slice_str(o->console_listen.items[0]), &listen))
         tc_buf_printf(&s->hosts, "%.*s,", TC_SLICE_ARGS(listen.host));

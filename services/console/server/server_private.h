@@ -3,6 +3,7 @@
 #define TC_CONSOLE_SERVER_PRIVATE_H
 
 #include "cluster/catalog/catalog.h"
+#include "cluster/status/deployment.h"
 #include "console/cache/cache.h"
 #include "console/guard/session.h"
 #include "daemon/pool.h"
@@ -44,6 +45,7 @@ struct pool {
 struct server {
     struct server_config config;
     struct tc_buf hosts; /* see origin_host_allowed */
+    struct deployment deployment;
     struct roster *roster;
     struct daemon_periodic *connector; /* keeps the roster's connections open; may be NULL */
     struct cache *cache;

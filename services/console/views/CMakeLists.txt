@@ -1,1 +1,2 @@
-tc_library(console_views LINK console_cache status admin catalog schema traffic tracing iam emit daemon)
+tc_library(console_views LINK console_cache status admin catalog schema traffic tracing iam emit daemon
+    daemon_rpc)

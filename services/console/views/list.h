@@ -11,7 +11,8 @@ enum view_permission {
 };
 
 #define VIEWS_OF_CLUSTER(X)                                                                        \
-    X(health, VIEW_CLUSTER, 500) X(nodes, VIEW_CLUSTER, 500) X(busiest_tables, VIEW_CLUSTER, 500)
+    X(health, VIEW_CLUSTER, 500)                                                                   \
+    X(nodes, VIEW_CLUSTER, 500) X(busiest_tables, VIEW_CLUSTER, 500) X(events, VIEW_CLUSTER, 2000)
 
 #define VIEWS_OF_TABLES(X)                                                                         \
     X(traffic, VIEW_CLUSTER, 2000)                                                                 \

@@ -11,6 +11,7 @@
 
 #include "cluster/catalog/catalog.h"
 #include "cluster/emit/emit.h"
+#include "cluster/status/deployment.h"
 #include "cluster/status/roster.h"
 #include "iam/form.h"
 
@@ -25,10 +26,11 @@ struct view {
     struct rpc *rpc;
     struct roster *roster;
     struct catalog *catalog; /* belongs to this thread */
+    const struct deployment *deployment;
     const char *cluster;
     const char *region;
-    bool local; /* the cluster was started by `tercet local` */
-    bool tls;   /* the daemons use TLS */
+    bool local;                    /* the cluster was started by `tercet local` */
+    const char *tls_cert, *tls_ca; /* the console's files; empty without TLS */
 
     struct cache *cache;       /* private */
     struct cache_holds *holds; /* private */

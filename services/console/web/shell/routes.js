@@ -11,6 +11,7 @@ export const ROUTES = [
   { pattern: "/partiql", title: "PartiQL", load: () => import("../pages/partiql/index.js") },
   { pattern: "/backups", title: "Backups", load: () => import("../pages/backups/index.js") },
   { pattern: "/nodes", title: "Nodes", load: () => import("../pages/nodes/index.js") },
+  { pattern: "/events", title: "Events", load: () => import("../pages/events/index.js") },
   { pattern: "/requests", title: "Requests", load: () => import("../pages/requests/index.js") },
   { pattern: "/requests/:id", title: "Requests", load: () => import("../pages/requests/request.js") },
   { pattern: "/access", title: "Access", load: () => import("../pages/access/index.js") },
@@ -26,6 +27,7 @@ export const NAVIGATION = [
   { title: "PartiQL", href: "#/partiql", icon: "M2.5 4l4 4-4 4M8.5 12h5" },
   { title: "Backups", href: "#/backups", icon: "M2 3h12v3H2zM3 6v7h10V6M6.5 9h3" },
   { title: "Nodes", href: "#/nodes", icon: "M2 2h12v5H2zM2 9h12v5H2zM4.5 4.5H5M4.5 11.5H5" },
+  { title: "Events", href: "#/events", icon: "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 1.5" },
   { title: "Requests", href: "#/requests", icon: "M2 4h7M5 8h6M8 12h6" },
   { title: "Access", href: "#/access", icon: "M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2M8 10v1" },
 ];

@@ -48,7 +48,10 @@ export function itemGrid(items, keys, onopen) {
   const columns = names.slice(0, COLUMNS_MAX).map((name) =>
     ({ title: excerpt(name), cell: (item) => gridCell(attribute(item, name), keyNames.includes(name)) }));
   if (onopen) {
-    columns.unshift({ title: "", cell: (item) => button({ kind: "quiet", small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open") });
+    columns.unshift({
+      title: "",
+      cell: (item) => button({ kind: "quiet", small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open"),
+    });
   }
   return m(".item-grid",
     m(DataTable, { label: "Items", rows: items, columns, pageSize: items.length }),

@@ -3,7 +3,7 @@ import { textField } from "../../components/form.js";
 import { page, stat } from "../../components/layout.js";
 import { errorNotice, loaded } from "../../components/status.js";
 import { count } from "../../lib/format.js";
-import { findingsCard } from "../overview/findings.js";
+import { findingsCard, verdict } from "../overview/findings.js";
 import { watchHealth } from "../overview/health.js";
 import { BusiestTables } from "./busiest.js";
 import { drainsCard, healingCard, upgradeCard } from "./changes.js";
@@ -57,7 +57,7 @@ const Nodes = () => {
       return page(
         { title: "Nodes", subtitle: "Stores, their replicas and disks, and all daemons.", actions: filterField() },
         health.error && !inventory.error && errorNotice(health.error),
-        health.data && health.data.problems > 0 && findingsCard(health.data),
+        health.data && health.data.problems > 0 && [!health.error && verdict(health.data), findingsCard(health.data)],
         loaded(inventory, (data) => [
           headline(data),
           storesCard(data.stores, daemons, filter),

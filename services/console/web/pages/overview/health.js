@@ -3,7 +3,10 @@ import { view } from "../../lib/api.js";
 import { resource } from "../../lib/resource.js";
 
 /**
- * @typedef {{problem: boolean, text: string, alert: string, action: string, runbook: string}} Finding
+ * @typedef {{text: string, alert: string, action: string, runbook: string}} Finding
+ * @typedef {Finding & {symptoms: string[], symptom_count: number}} Cause
+ * @typedef {"served" | "degraded" | "partial" | "outage" | "unknown"} Effect
+ * @typedef {{role: string, instances: number, saturated: boolean} & Record<"saturation" | "cpu_cores" | "memory_bytes", number | null>} Service
  * @typedef {object} Daemon
  * @property {string} role
  * @property {string} node
@@ -18,10 +21,18 @@ import { resource } from "../../lib/resource.js";
  * @property {number} reportedMs
  * @property {number} problems
  * @property {number} warnings
- * @property {Finding[]} findings The first ones.
+ * @property {{code: Effect, text: string}} effect
+ * @property {Cause[]} causes The cause of the effect is first.
+ * @property {Finding[]} findings The first warnings.
+ * @property {number | null} availability A fraction.
+ * @property {{services: Service[], advice: {text: string, action: string, command: string} | null}} load
+ * @property {Record<string, string>} addCommands By role; empty if the deployment cannot scale it.
  * @property {Daemon[]} daemons
  * @property {Record<Figure, number | null> & {fullestNode: string, encryption: string}} summary
  */
+
+/** @param {Health} health */
+export const isServed = ({ effect }) => effect.code === "served" || effect.code === "degraded";
 
 // A ping times out after 1 s, so even a hung daemon is reported within 5 s.
 export const HEALTH_EVERY_MS = 2500;

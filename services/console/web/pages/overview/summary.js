@@ -11,8 +11,19 @@ const known = (figure, format, otherwise = "Unknown") => (figure === null ? othe
 const age = (seconds) => (seconds < 1 ? "Just now" : `${duration(Math.round(seconds) * 1000)} ago`);
 
 /** @param {Health} health */
-export function headline({ summary: s }) {
+function availabilityStat({ effect: { code }, availability }) {
+  const label = "Availability now";
+  if (code === "outage") return stat({ label, value: "0%", hint: "Clients are not served", tone: "bad" });
+  if (code === "partial") return stat({ label, value: "Partial", hint: "Some requests fail", tone: "bad" });
+  if (availability === null) return stat({ label, value: "Unknown", hint: "Not confirmed by probes" });
+  return stat({ label, value: percent(availability, 1), hint: "Of the canaries' recent probes", tone: availability < 1 ? "warn" : undefined });
+}
+
+/** @param {Health} health @param {boolean} isCurrent */
+export function headline(health, isCurrent) {
+  const s = health.summary;
   return m(".stats", [
+    isCurrent && availabilityStat(health),
     stat({
       label: "Partitions with a leader",
       value: known(s.groups, count),
@@ -25,7 +36,7 @@ export function headline({ summary: s }) {
       value: known(s.restorePointAgeS, age),
       hint: s.restorePointAgeS === null ? "No scrubber reports one" : "Earlier writes are archived",
     }),
-    stat({ label: "Running jobs", value: known(s.jobsRunning, count), hint: `${count(s.jobsWaiting ?? 0)} waiting` }),
+    stat({ label: "Running jobs", value: known(s.jobsRunning, count), hint: known(s.jobsWaiting, (n) => `${count(n)} waiting`, "") }),
   ]);
 }
 

@@ -64,7 +64,8 @@ const Requests = () => {
     },
     form(apply, m(".row.requests-filters",
       filter("Table", "tableName", "Exact name"), filter("Operation", "operation", "Such as PutItem"), button({ type: "submit" }, "Filter"))),
-    applied.probes === "1" && m("p.muted.small", "The cluster's own requests: the canaries' probes, the triggers' checkpoints and the console's permission checks."),
+    applied.probes === "1" &&
+      m("p.muted.small", "The cluster's own requests: the canaries' probes, the triggers' checkpoints and the console's permission checks."),
     loaded(slowest, listing)),
   };
 };

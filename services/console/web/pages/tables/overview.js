@@ -30,7 +30,10 @@ const Overview = ({ attrs: { name } }) => {
         ])),
         otherReplicas(table).length > 0 && m(Replicas, { name, table, refresh }),
         history.section({ title: "Traffic", subtitle: "Reads and writes of this table's items." },
-          (traffic) => [capacityCharts(traffic, limitsOf(table)), requestCharts(traffic)])),
+          (traffic, isUncertain) => [
+            capacityCharts(traffic, limitsOf(table)),
+            requestCharts(traffic, { isUncertain, isGlobal: otherReplicas(table).length > 0 }),
+          ])),
   };
 };
 

@@ -8,6 +8,7 @@ import { duration, percent } from "../../lib/format.js";
 /** @typedef {import("../../components/chart.js").ChartAttrs} ChartAttrs */
 
 const OBJECTIVE = 0.9999;
+const GLOBAL_OBJECTIVE = 0.99999;
 const AVAILABILITY_AXIS_MIN = 0.9996;
 
 /** @param {string} title @param {string} subtitle @param {{timeMs: number}[]} points @param {Omit<ChartAttrs, "label" | "times">} attrs */
@@ -17,11 +18,24 @@ const chart = (title, subtitle, points, attrs) =>
 /** @param {Traffic["steps"]} steps @param {Measure} measure @param {string} label @param {Tone} [tone] */
 const line = (steps, measure, label, tone) => ({ label, tone, values: steps.map((step) => step[measure]) });
 
-/** @param {Traffic["windows"]} windows */
-function availabilityChart(windows) {
+/**
+ * Routers do not count the requests that never reach them, so their latest figure needs confirmation.
+ * @typedef {object} AvailabilityOptions
+ * @property {boolean} [isUncertain] the cluster is not known to serve requests now
+ * @property {number | null} [ceiling] the availability that clients see now, which then replaces a higher figure
+ * @property {boolean} [isGlobal]
+ */
+
+/** @param {Traffic["windows"]} windows @param {AvailabilityOptions} options */
+function availabilityChart(windows, { isUncertain, ceiling, isGlobal }) {
   const values = windows.map(({ requests, failed }) => (requests ? 1 - failed / requests : null));
-  const objective = values.some((value) => value !== null) ? OBJECTIVE : null;
-  return chart("Availability", "Requests without a server error, in five-minute windows", windows, {
+  if (isUncertain) {
+    const latest = Math.min(values.pop() ?? 1, ceiling ?? 1);
+    values.push(latest < 1 ? latest : null);
+  }
+  const target = isGlobal ? GLOBAL_OBJECTIVE : OBJECTIVE;
+  const objective = values.some((value) => value !== null) ? target : null;
+  return chart("Availability", "Of the requests that reached a router, in five-minute windows", windows, {
     series: [{ label: "Availability", values, tone: "ok" }, { label: "Objective", values: values.map(() => objective), tone: "neutral", dashed: true }],
     format: (value) => percent(value, 3),
     min: AVAILABILITY_AXIS_MIN,
@@ -29,12 +43,12 @@ function availabilityChart(windows) {
   });
 }
 
-/** @param {Traffic} traffic */
-export const requestCharts = ({ steps, windows }) => [
+/** @param {Traffic} traffic @param {AvailabilityOptions} options */
+export const requestCharts = ({ steps, windows }, options) => [
   chart("Requests", "Per second", steps, { series: [line(steps, "requests", "Requests"), line(steps, "failed", "Server errors", "bad")] }),
   chart("Latency", "Measured in the routers", steps, { series: [line(steps, "p50Ms", "Median"), line(steps, "p99Ms", "99th percentile")], format: duration }),
   chart("Throttles", "Requests and batch items per second", steps, { series: [line(steps, "throttled", "Throttled", "warn")] }),
-  availabilityChart(windows),
+  availabilityChart(windows, options),
 ];
 
 /** @param {Traffic} traffic @param {{provisioned: boolean, read: number, write: number}} limits 0 means no limit */

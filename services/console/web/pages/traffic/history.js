@@ -43,12 +43,12 @@ export function trafficHistory(subject) {
   return {
     stop: traffic.stop,
     reset: traffic.reset,
-    /** @param {{title: string, subtitle: string, controls?: Children}} heading @param {(traffic: Traffic) => Children} charts */
+    /** @param {{title: string, subtitle: string, controls?: Children}} heading @param {(traffic: Traffic, isStale: boolean) => Children} charts */
     section: ({ title, subtitle, controls }, charts) =>
       m("section.stack", { "aria-label": title },
         m(".spread",
           m("div", m("h2", title), m(".muted.small", subtitle, coverage(traffic.data))),
           m(".row", controls, segmented({ label: "Period", value: minutes, options: PERIODS, onchange }))),
-        loaded(traffic, (data) => [missingNotice(data), m(".grid", charts(data))])),
+        loaded(traffic, (data) => [missingNotice(data), m(".grid", charts(data, Boolean(traffic.error)))])),
   };
 }

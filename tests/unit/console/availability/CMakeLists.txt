@@ -1,0 +1,1 @@
+tc_test(console_availability LINK console_views)
