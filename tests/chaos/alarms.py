@@ -3,7 +3,7 @@
 
 Usage: tests/chaos/alarms.py [--bin DIR] [--data DIR] [--port N] [--intervals 60,5] [--fault NAME]... [--table FILE]
 
-Each fault gets its own local three-zone cluster; all clusters use the 500 ports from N upward. One Prometheus per scrape interval watches each
+Each fault gets its own local three-zone cluster and 500 ports, from N upward. One Prometheus per scrape interval watches each
 cluster, with the unmodified docs/alerts/tercet.rules.yml. Exits with 1 if a required alert did not fire, if an unexpected one did, or if the fault
 did not send exactly its page. Needs the Debian package prometheus. A run takes about half an hour, because alerts have pending periods and rates
 cover five minutes.
@@ -96,11 +96,11 @@ def follow(watches: list[Watch], wanted, until_s: float) -> dict[int, dict[str, 
 def run(args: argparse.Namespace, place: int, name: str) -> tuple[list[str], list[str]]:
     """Inject one fault. Return its table rows and the problems found."""
     text, nodes, must, may = FAULTS[name]
-    data, port = pathlib.Path(args.data) / name, args.port + place * 40
+    data, port = pathlib.Path(args.data) / name, args.port + place * 500
     tercet(args, data, "up", "--port", str(port))
     daemons = json.loads(tercet(args, data, "ps", "--json"))
     targets = {k: [f"127.0.0.1:{d['admin_port']}" for d in daemons if d["daemon"] == f"tercet-{k}"] for k in KINDS}
-    first = args.port + 400 + place * len(args.intervals)
+    first = port + 400
     watches = [Watch(data / f"prometheus-{s}", first + i, s, targets) for i, s in enumerate(args.intervals)]
     rows, wrong = [], []
     try:
