@@ -539,6 +539,10 @@ groups:
       - record: tercet:all_routers:failing
         expr: tercet:best_probe:failure_ratio > 0.05 or min(tercet:router:failure_ratio) > 0.01 or min(tercet_router_identity_unavailable) > 0
         labels: {page: TercetRequestsFail}
+      # This repeats TercetNothingServed, because an alert of another group arrives up to one evaluation late.
+      - record: tercet:all_routers:failing
+        expr: absent(tercet_router_serving > 0)
+        labels: {page: TercetOutage}
       - record: tercet:fault:active
         expr: |
           group by (page, subject) (

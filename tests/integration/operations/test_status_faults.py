@@ -76,6 +76,7 @@ def put(db, key, size=1):
 
 
 def test_faults_of_a_machine(cluster, tmp_path):
+    wait_for("the canary to count failures", 60, lambda: not any(v for name, v in cluster.metrics("canary-a").items() if "canary_starting" in name))
     pid = cluster.pid("gac-a")
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (len(os.listdir(f"/proc/{pid}/fd")) + 200,) * 2)
     with contextlib.ExitStack() as connections:
