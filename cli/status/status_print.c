@@ -11,7 +11,7 @@
 
 enum {
     WARNINGS_SHOWN_MAX = 12, /* as text, so that the output fits on a screen */
-    ALIKE_SHOWN_MAX = 2,     /* symptoms of one cause that have the same alert */
+    ALIKE_SHOWN_MAX = 3,     /* symptoms that have the alert of their cause */
     GLOBAL_TABLES_SHOWN_MAX = 4,
     ROLES_PER_LINE = 6,
 };
@@ -127,11 +127,13 @@ static void print_verdict(const struct status *s) {
 }
 
 static bool is_repetition(const struct status *s, const struct status_finding *f) {
+    const bool is_like_cause = strcmp(f->advice.alert, s->diagnosis.causes[f->cause].alert) == 0;
+    const size_t shown = is_like_cause ? ALIKE_SHOWN_MAX : 1;
     size_t alike = 0;
-    for (const struct status_finding *o = s->findings; o < f && alike < ALIKE_SHOWN_MAX; o++)
+    for (const struct status_finding *o = s->findings; o < f && alike < shown; o++)
         alike +=
             o->is_symptom && o->cause == f->cause && strcmp(o->advice.alert, f->advice.alert) == 0;
-    return alike == ALIKE_SHOWN_MAX;
+    return alike == shown;
 }
 
 static void print_cause(const struct status *s, size_t index) {

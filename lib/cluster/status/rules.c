@@ -112,7 +112,7 @@ static const struct rule rules[] = {
     {"tercet_storage_groups_short",
      GAUGE,
      0,
-     "# groups that it leads lack a replica",
+     "a replica is missing in # of the groups that it leads",
      {"TercetGroupsShort", "Follow the repair with `tercet heal --watch`.",
       "docs/runbooks/lost-node.md"}},
     {"tercet_autoadmin_groups_blocked",
@@ -252,7 +252,7 @@ static const struct rule rules[] = {
     {"tercet_storage_extra_refused_permille",
      GAUGE,
      0,
-     "it is overloaded and throttles requests",
+     "requests are throttled because of overload",
      {"TercetNodeOverloaded", "Find the busy tables with `tercet top`.",
       "docs/runbooks/overloaded-node.md"}},
 };
