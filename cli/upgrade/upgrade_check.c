@@ -8,7 +8,7 @@
 
 enum {
     POLL_MS = 500,
-    DNS_MS = 90000, /* libcurl caches an address for 60 s, and Kubernetes for 30 s */
+    DNS_MS = 90000, /* release 1cac357 caches an address for 60 s, and Kubernetes for 30 s */
 };
 
 struct target {

@@ -191,6 +191,8 @@ static void begin(struct http_exchange *x) {
     curl_easy_setopt(x->curl, CURLOPT_HTTPHEADER, (struct curl_slist *)x->headers);
     curl_easy_setopt(x->curl, CURLOPT_WRITEFUNCTION, receive_body);
     curl_easy_setopt(x->curl, CURLOPT_WRITEDATA, x);
+    /* A restarted container may have a new address, and libcurl keeps the old one for a minute. */
+    curl_easy_setopt(x->curl, CURLOPT_DNS_CACHE_TIMEOUT, 2L);
     set_message(x->curl, &x->request);
     set_connection(x->curl, &x->request);
     set_trust(x->curl, &x->request.trust);
