@@ -2,6 +2,7 @@
 # Creates /tls/{ca,node}.{crt,key} if they are missing: a private certificate authority, and one certificate that names every service.
 # Also creates the root key for encryption at rest, /keys/root.key.
 set -eu
+[ ! -f /etc/tercet/check-mode.sh ] || sh /etc/tercet/check-mode.sh # older Compose files do not mount it
 cd /tls
 chown nobody /archive /buckets
 if [ -d /keys ]; then # older Compose files have no such volume

@@ -4,6 +4,7 @@
 # (default: `docker compose` if it is installed, otherwise `docker-compose`).
 # TERCET_COMPOSE_FILE names another file of this directory, such as regions.yml.
 set -euo pipefail
+source "$(dirname "$0")/cluster/common.sh"
 if [[ -n ${TERCET_COMPOSE:-} ]]; then
   compose=("$TERCET_COMPOSE")
 elif docker compose version >/dev/null 2>&1; then
@@ -11,4 +12,4 @@ elif docker compose version >/dev/null 2>&1; then
 else
   compose=(docker-compose)
 fi
-exec "${compose[@]}" -f "$(dirname "$0")/${TERCET_COMPOSE_FILE:-docker-compose.yml}" -p "${COMPOSE_PROJECT_NAME:-tercet}" "$@"
+exec "${compose[@]}" -f "$docker_directory/${TERCET_COMPOSE_FILE:-docker-compose.yml}" -p "$project" "$@"

@@ -5,20 +5,16 @@
 # in docker/.env, so that a later `up` keeps it. If the script is interrupted, run it again.
 set -euo pipefail
 cd "$(dirname "$0")"
+source cluster/common.sh
 if [[ $# != 2 || ! $1 =~ ^[abc]$ || ! $2 =~ ^[1-9][0-9]?$ ]]; then
   echo "usage: docker/scale-storage.sh ZONE COUNT    ZONE is a, b or c, and COUNT is at least 1" >&2
   exit 2
 fi
 service=storage-$1 count=$2 variable=TERCET_STORAGE_${1^}
 
-fail() {
-  echo "scale-storage.sh: $*" >&2
-  exit 1
-}
-
 # containers[N] is the name of instance N.
 containers=()
-listed=$(docker ps -a --filter "label=com.docker.compose.project=${COMPOSE_PROJECT_NAME:-tercet}" \
+listed=$(docker ps -a --filter "label=com.docker.compose.project=$project" \
   --filter "label=com.docker.compose.service=$service" --filter label=com.docker.compose.oneoff=False \
   --format '{{.Label "com.docker.compose.container-number"}} {{.Names}}')
 [[ -n $listed ]] || fail "$service has no container; start the cluster with 'docker/compose.sh up -d'"
@@ -40,13 +36,6 @@ tercet() {
   docker exec "${containers[1]}" tercet "$@"
 }
 
-record_count() {
-  touch .env
-  sed -i.old "/^$variable=/d" .env && rm .env.old
-  [[ -z $(tail -c1 .env) ]] || echo >>.env
-  echo "$variable=$count" >>.env
-}
-
 # Polls until `tercet nodes` lists that many nodes of the service, and all of them respond.
 wait_for_nodes() {
   local deadline=$((SECONDS + 180)) nodes
@@ -66,7 +55,7 @@ clear_marks() { # first, last
 
 grow() {
   clear_marks 2 "$count"
-  record_count
+  record "$variable" "$count"
   ./compose.sh up -d --no-deps --no-recreate --scale "$service=$count" "$service"
   wait_for_nodes
 }
@@ -77,7 +66,7 @@ shrink() {
   for ((number = current; number > count; number--)); do tercet drain "$service-$number"; done
   for ((number = current; number > count; number--)); do tercet drain "$service-$number" --watch; done
   tercet heal --watch
-  record_count
+  record "$variable" "$count"
   for ((number = current; number > count; number--)); do
     docker stop "${containers[number]}" >/dev/null
     docker rm "${containers[number]}" >/dev/null
@@ -88,3 +77,4 @@ shrink() {
 }
 
 if ((count < current)); then shrink; else grow; fi
+write_targets

@@ -17,6 +17,10 @@ while (($#)); do
     *) echo "usage: docker/try.sh [--limit PACKAGES] [--keep] [--s3]" >&2; exit 2 ;;
   esac
 done
+if [[ -d docker/production || -n $(docker images -q 'tercet:pinned-*') ]]; then
+  echo "try.sh: this machine has a production cluster, whose volumes the demo would delete; use another machine" >&2
+  exit 1
+fi
 export COMPOSE_PROJECT_NAME=tercet
 compose=(docker/compose.sh "${s3[@]}")
 if ((${#s3[@]})); then

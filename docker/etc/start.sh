@@ -6,6 +6,10 @@ service=$1 zone=$2
 shift 2
 role=${service%%-*}
 
+sh /etc/tercet/check-mode.sh
+config=/tls/tercet.conf # production.sh installs it
+[ -f $config ] || config=/etc/tercet/tercet.conf
+
 # Compose does not pass the instance's number to the container, but the container's name ends with it.
 # The name is in Docker's name server and not in /etc/hosts.
 address=$(hostname -i | cut -d' ' -f1)
@@ -23,4 +27,8 @@ if [ "$role" = storage ]; then
   set -- "--rpc-advertise=$container:7000" "$@"
   [ "$number" = 1 ] || set -- "--data=/data/$node" "$@"
 fi
-exec "tercet-$role" --config=/etc/tercet/tercet.conf "--node=$node" "--zone=$zone" "$@"
+# While no router responds, the console checks the keys itself. Unlike the routers, it has no default key.
+if [ "$role" = console ] && ! grep -qE '^\s*credentials' $config; then
+  export TERCET_CREDENTIALS="${TERCET_CREDENTIALS-tercet:tercet-local-secret}"
+fi
+exec "tercet-$role" --config=$config "--node=$node" "--zone=$zone" "$@"

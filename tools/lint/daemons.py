@@ -29,15 +29,14 @@ def check(rows: dict[str, str]) -> Iterator[str]:
         return {name for name, row in rows.items() if constant in row}
 
     every = set(rows)
-    compose = every - {"replicator"}  # The Compose cluster is not a region.
     lists = [
         (PRERM, "the loop", SHELL_LOOP, every),
         ("tools/package/man.sh", "the loop", SHELL_LOOP, every),
         ("tools/package/tercet.bash", "the completion", r"tercet-\{(.*)\}", every),
         ("tools/reference/generate.py", "DAEMONS", r'^DAEMONS = .* in "(.*)"', every),
-        ("docker/certificates.sh", "the loop", SHELL_LOOP, compose),
-        ("docker/docker-compose.yml", "the list of services", r"start\.sh, ([a-z]+)", compose),
-        ("docker/etc/daemons", "the first column", r"^([a-z]+) ", compose),
+        ("docker/certificates.sh", "the loop", SHELL_LOOP, every - {"replicator"}),  # A development cluster is not a region.
+        ("docker/docker-compose.yml", "the list of services", r"start\.sh, ([a-z]+)", every),
+        ("docker/etc/daemons", "the first column", r"^([a-z]+) ", every),
         (f"{CHART}/templates/_topology.tpl", "tercet.components", r'(?:define "tercet.components" -}}\n|region.name }} )([a-z ]+)', every),
         (f"{CHART}/templates/_options.tpl", "the table of options", r'^  "([a-z]+)" \(dict', every),
         (f"{CHART}/templates/_options.tpl", "the list for --region", r"region.name \(has .component \(list (.*?)\)", having("NEEDS_REGION")),

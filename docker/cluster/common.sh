@@ -1,0 +1,70 @@
+# shellcheck shell=bash
+# The settings in docker/.env and the containers of the project, for the scripts in docker/.
+docker_directory=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+settings=$docker_directory/.env
+production=$docker_directory/production
+
+fail() {
+  echo "${0##*/}: $*" >&2
+  exit 1
+}
+
+setting() { # name, default
+  local value=''
+  [[ ! -f $settings ]] || value=$(sed -n "s/^$1=//p" "$settings" | tail -n 1 | sed -E "s/^['\"](.*)['\"]$/\1/")
+  echo "${value:-${2:-}}"
+}
+
+# Changes several settings atomically.
+record() { # name, value, name, value...
+  local text value
+  touch "$settings"
+  text=$(<"$settings")
+  while (($#)); do
+    value=$2
+    [[ $value != *[\'$'\n']* ]] || fail "$1 must not contain a quote or a line break"
+    [[ $value != *[^[:alnum:]:/.,_-]* ]] || value="'$value'"
+    text=$(sed "/^$1=/d; /^$/d" <<<"$text" && echo "$1=$value")
+    unset "$1" # Compose would prefer the environment
+    shift 2
+  done
+  cp -p "$settings" "$settings.new"
+  echo "$text" >"$settings.new"
+  sync "$settings.new"
+  mv "$settings.new" "$settings"
+}
+
+is_production() { [[ $(setting TERCET_MODE) == production ]]; }
+
+# Prints a field of each container, running or not.
+list_containers() { # format, further options of `docker ps`
+  docker ps -a --filter "label=com.docker.compose.project=$project" --filter label=com.docker.compose.oneoff=False --format "$@" | sort -u
+}
+
+containers_of() { list_containers '{{.Names}}' --filter "label=com.docker.compose.service=$1" "${@:2}"; }
+
+# Prints the services of Tercet's daemons that have a container, in the order of etc/daemons.
+daemon_services() { # options of `docker ps`
+  local role services
+  services=$(list_containers '{{.Label "com.docker.compose.service"}}' "$@")
+  for role in $(grep -oE '^[a-z]+' "$docker_directory/etc/daemons" | uniq); do sed -nE "/^$role(-|$)/p" <<<"$services"; done
+}
+
+# Lists the containers for Prometheus. Discovery by DNS would forget a stopped container instead of reporting it.
+write_targets() {
+  local service container file=$production/targets/daemons.yml
+  is_production || return 0
+  for service in $(daemon_services); do
+    for container in $(containers_of "$service"); do
+      echo "- {targets: ['$container:7001'], labels: {job: tercet-${service%%-*}}}"
+    done
+  done >"$file.new"
+  chmod 644 "$file.new"
+  mv "$file.new" "$file"
+}
+
+project=${COMPOSE_PROJECT_NAME:-$(setting TERCET_PROJECT tercet)}
+if is_production; then
+  [[ $project == "$(setting TERCET_PROJECT)" ]] || fail "this clone manages the project $(setting TERCET_PROJECT); unset COMPOSE_PROJECT_NAME"
+  unset TERCET_IMAGE COMPOSE_PROFILES
+fi

@@ -1,0 +1,111 @@
+# shellcheck shell=bash
+# Images, upgrades and rollbacks. `tercet upgrade check` decides whether the cluster has degraded.
+
+build_image() { # target, name
+  echo "Building $2. The first build takes several minutes." >&2
+  docker build -f "$docker_directory/Dockerfile" --target "$1" -t "$2" "$docker_directory/.." >&2
+}
+
+# Gives an image a tag that no later build or pull will move, and prints the tag with its colon.
+pin_image() { # image, or nothing to build this clone
+  local image=${1:-$project:build} id
+  [[ $1 ]] || build_image cluster "$image"
+  docker image inspect "$image" >/dev/null 2>&1 || docker pull "$image" >&2
+  id=$(docker image inspect -f '{{.Id}}' "$image")
+  docker tag "$id" "$project:pinned-${id:7:12}"
+  echo ":pinned-${id:7:12}"
+}
+
+run_image() { docker run --rm --network none "$project$1" "${@:2}"; }
+can_copy() { [[ $(run_image "$1" tercet-backup --help) == *--archive-copy* ]]; }
+has_current_tools() { [[ $(run_image "$1" tercet upgrade --help) == *baseline* ]]; }
+require_current_tools() { has_current_tools "$1" || fail "this image is too old for cluster.sh; build one from this clone"; }
+
+# Prints the format level that is in effect, and then the highest one that each storage node can read.
+format_levels() { tercet upgrade status --json | grep -oE '"format_level": ?[0-9]+' | grep -oE '[0-9]+'; }
+
+fail_rollback() {
+  fail "the rollback is incomplete. Repair the cluster and run 'docker/cluster.sh rollback' again, or run" \
+    "'docker/compose.sh up -d', which replaces the remaining services together and interrupts requests"
+}
+
+finish_rollback() {
+  start_all
+  echo "The cluster runs $(run_image "$(setting TERCET_TAG)" tercet --version) again."
+  warn_of_manual_copy
+}
+
+# Undoes an upgrade in reverse order, so that the zone that has failed comes first.
+undo_upgrade() {
+  local index stages
+  echo "Rolling back:"
+  record TERCET_TAG "$(setting TERCET_PREVIOUS_TAG)"
+  find_stages
+  for ((index = ${#stages[@]} - 1; index >= 0; index--)); do
+    ! runs_recorded_image "${stages[index]}" || continue
+    echo "  ${stages[index]}"
+    replace "${stages[index]}" || fail_rollback
+    wait_for_replicas || fail_rollback
+  done
+  finish_rollback
+}
+
+runs_recorded_image() { # services in one word
+  [[ $(list_containers '{{.Label "com.docker.compose.service"}} {{.Image}}' | sed -nE "s/^(${1// /|}) //p" | sort -u) == "$project$(setting TERCET_TAG)" ]]
+}
+
+# The image is recorded before any service is replaced, so that `up` never undoes an interrupted upgrade.
+begin_upgrade() { # tag
+  local level
+  [[ $1 != "$(setting TERCET_TAG)" ]] || return 0
+  runs_recorded_image "$(daemon_services | xargs)" || fail "an earlier upgrade or rollback is unfinished. Repeat it, or run 'docker/cluster.sh rollback'"
+  level=$(format_levels | tail -n +2 | sort -n | tail -n 1)
+  record TERCET_PREVIOUS_TAG "$(setting TERCET_TAG)" TERCET_PREVIOUS_LEVEL "$level" TERCET_TAG "$1"
+}
+
+command_upgrade() {
+  local image='' watch=5 tag baseline stage stages
+  while (($#)); do
+    if [[ $1 == --watch && ${2:-} =~ ^[1-9][0-9]*$ ]]; then
+      watch=$2 && shift
+    else
+      [[ $1 != -* && -z $image ]] || usage_error "upgrade takes an image and --watch SECONDS"
+      image=$1
+    fi
+    shift
+  done
+  tag=$(pin_image "$image")
+  baseline=$(tercet upgrade baseline --watch "$watch") || fail "nothing was replaced"
+  record_instances
+  begin_upgrade "$tag"
+  echo "Upgrading one zone at a time:"
+  find_stages
+  for stage in "${stages[@]}"; do
+    ! runs_recorded_image "$stage" || continue
+    echo "  $stage"
+    if ! replace "$stage" || ! quietly tercet upgrade check --baseline "$baseline"; then
+      undo_upgrade
+      exit 1
+    fi
+  done
+  if has_current_tools "$tag"; then record TERCET_TOOLS_TAG "$tag"; fi
+  start_all
+  echo "The cluster runs $(run_image "$tag" tercet --version). You can roll back until 'docker/cluster.sh tercet upgrade finalize'."
+  warn_of_manual_copy
+}
+
+command_rollback() {
+  local tag level
+  (($# == 0)) || usage_error "rollback takes no arguments"
+  tag=$(setting TERCET_PREVIOUS_TAG)
+  [[ $tag ]] || fail "there is no upgrade to roll back"
+  [[ $(docker images -q "$project$tag") ]] || fail "the previous image was deleted; build it again, and give it to 'docker/cluster.sh upgrade'"
+  level=$(format_levels | sed -n 1p) ||
+    fail "cannot check whether the upgrade was finalized. If it was not, set TERCET_TAG=$tag in docker/.env and run 'docker/compose.sh up -d'"
+  ((level <= $(setting TERCET_PREVIOUS_LEVEL))) || fail "the upgrade was finalized, and the previous release cannot read format level $level"
+  record_instances
+  record TERCET_TAG "$tag"
+  echo "Rolling back one zone at a time:"
+  replace_all || fail_rollback
+  finish_rollback
+}
