@@ -1,17 +1,39 @@
 """A compose project in a copy of docker/, and a client that keeps a ledger of what it wrote."""
 import json
 import os
+import pathlib
 import random
 import re
+import shutil
 import threading
 import time
 import urllib.request
 
 import boto3
-from commands import attempt, run, wait_for
+from commands import ROOT, attempt, run, wait_for
 
 IMAGE = "tercet-test"
 PORT = int(os.environ.get("TERCET_TEST_PORT", "16000"))  # router-a; router-b and the balancer have the next two
+
+
+def make_clone(directory, programs=None):
+    """Copy what Compose needs. The Dockerfile takes the programs of a build in place of its compiling stage."""
+    for name in ("docker", "docs/alerts", "docs/dashboard", "docs/runbooks"):
+        shutil.copytree(ROOT / name, directory / name, ignore=shutil.ignore_patterns(".env", "production"))
+    for name in ("compose.yaml", ".dockerignore"):
+        shutil.copy(ROOT / name, directory)
+    (directory / "bin").mkdir()
+    for program in ["tercet", *(f"tercet-{path.parent.name}" for path in ROOT.glob("services/*/main.c"))]:
+        run("strip", "-o", directory / "bin" / program, pathlib.Path(programs or os.environ["TERCET_BIN"]) / program)
+    _, _, *later_stages = (ROOT / "docker/Dockerfile").read_text().split("\nFROM ")
+    first_stage = "FROM scratch AS build\nCOPY bin /out/bin\nCOPY docs /out/share/tercet/docs"
+    (directory / "docker/Dockerfile").write_text("\nFROM ".join([first_stage, *later_stages]))
+    return directory
+
+
+def build_image(clone, tag, target="cluster"):
+    run("docker", "build", "-q", "--network=host", "-f", clone / "docker/Dockerfile", "--target", target, "-t", tag, clone,
+        env={**os.environ, "DOCKER_BUILDKIT": "0"})
 
 
 class Cluster:
@@ -88,8 +110,10 @@ def client(port, region="us-east-1"):
 class Load:
     """Writes new items to all tables in turn, and reads an earlier item after each write."""
 
-    def __init__(self, port, table_count):
-        self.db = client(port)
+    def __init__(self, port, table_count, db=None, pause=0.02):
+        self.db, self.pause = db or client(port), pause
+        self.writing = threading.Lock()  # hold it to pause the load
+        self.times = {}  # when each write was acknowledged
         self.tables = []
         self.written, self.failures, self.retries = [], [], 0
         self.stopping = threading.Event()
@@ -109,6 +133,7 @@ class Load:
     def step(self, number):
         table, key = self.tables[number % len(self.tables)], {"k": {"N": str(number)}}
         put = self.db.put_item(TableName=table, Item=key)
+        self.times[table, number] = time.time()
         self.written.append((table, number))
         table, earlier = random.choice(self.written)
         got = self.db.get_item(TableName=table, Key={"k": {"N": str(earlier)}}, ConsistentRead=True)
@@ -117,10 +142,11 @@ class Load:
 
     def work(self):
         number = 0
-        while not self.stopping.wait(0.02):
+        while not self.stopping.wait(self.pause):
             number += 1
             try:
-                self.step(number)
+                with self.writing:
+                    self.step(number)
             except Exception as error:
                 self.failures.append(f"{time.strftime('%T')} {error!r}")
 

@@ -6,6 +6,6 @@ TERCET_BIN=$(realpath "${1:?usage: run.sh BUILD_DIRECTORY}/bin")
 export TERCET_BIN
 shift
 cd "$(dirname "${BASH_SOURCE[0]}")"
-export PYTHONPATH=$PWD/../common
+export PYTHONPATH=$PWD/../common:$PWD/../deploy
 docker info >/dev/null || { echo "run.sh: these tests need a running Docker engine" >&2; exit 1; }
 exec /usr/bin/python3 -m pytest -v -x -s -p no:cacheprovider "$@"
