@@ -3,6 +3,7 @@
 #include "cluster/status/status_private.h"
 
 #include "cluster/emit/emit.h"
+#include "cluster/status/load.h"
 
 #include <ctype.h>
 
@@ -181,6 +182,18 @@ static const char *fit_command(struct status *s, const char *action) {
                         deployment_tercet(&s->deployment, arguments).text, end);
 }
 
+/* If slow or throttled requests have a known bottleneck, relieving it is the action. */
+static const char *action_for(struct status *s, const struct status_finding *f) {
+    if (!status__has_alert(f, "TercetRouterSlow") && !status__has_alert(f, "TercetNodeOverloaded"))
+        return fit_command(s, f->advice.action);
+    const struct load_advice a = load_assess(s).advice;
+    if (a.limit == LOAD_NONE || (strcmp(a.role, "storage") != 0 && strcmp(a.role, "router") != 0))
+        return fit_command(s, f->advice.action);
+    if (a.command.text[0])
+        return status__text(s, "%s is saturated. %s Run `%s`.", a.node, a.action, a.command.text);
+    return status__text(s, "%s is saturated. %s", a.node, a.action);
+}
+
 struct status_cause status_advise(struct status *s, const struct status_finding *f) {
     const bool begins_with_word = strncmp(f->text, "no ", 3) == 0 ||
                                   strncmp(f->text, "the ", 4) == 0 ||
@@ -189,7 +202,7 @@ struct status_cause status_advise(struct status *s, const struct status_finding 
         .text = status__text(s, "%c%s.", begins_with_word ? toupper(f->text[0]) : f->text[0],
                              f->text + 1),
         .alert = f->advice.alert,
-        .action = fit_command(s, f->advice.action),
+        .action = action_for(s, f),
         .runbook = status__text(s, "%s", deployment_page(&s->deployment, f->advice.runbook).text)};
     if (f->daemon && strstr(cause.action, " log for ")) {
         const struct deployment_daemon target = status__target(f->daemon);

@@ -7,7 +7,7 @@
 #include <math.h>
 #include <stdio.h>
 
-/* Beside busy programs, even the timers of an idle thread wait for a CPU most of the time. */
+/* A daemon that uses fewer CPUs is idle, however long its timers wait beside busy programs. */
 #define WORKING_MIN    0.04
 #define SPARE_CPUS_MIN 0.5 /* that a further instance needs */
 #define ROOMY_MAX      0.5 /* saturation of an instance that could take over load */
@@ -25,7 +25,7 @@ static const unsigned scalable = DAEMON_BIT(DAEMON_STORAGE) | DAEMON_BIT(DAEMON_
 struct instance {
     const struct status_daemon *daemon;
     double saturation;
-    double running; /* the most that one of its threads ran */
+    double running; /* CPUs used by the threads that serve requests */
 };
 
 static bool has_role(const struct status_daemon *d, const char *role) {
@@ -64,17 +64,17 @@ static bool serves_requests(const struct status_daemon *d, const Tercet__Pb__Thr
 static struct instance measure(const struct status_daemon *d) {
     const Tercet__Pb__CpuUsage *u = d->report->usage;
     struct instance in = {.daemon = d};
-    double serving = 0;
+    double busiest = 0, busiest_with_waits = 0;
     for (size_t i = 0; i < u->n_threads; i++) {
         const Tercet__Pb__ThreadUsage *t = u->threads[i];
         if (!serves_requests(d, t))
             continue;
-        in.saturation =
-            fmax(in.saturation, t->running + (t->running >= WORKING_MIN ? t->waiting : 0));
-        in.running = fmax(in.running, t->running);
-        serving += t->running;
+        busiest = fmax(busiest, t->running);
+        busiest_with_waits = fmax(busiest_with_waits, t->running + t->waiting);
+        in.running += t->running;
     }
-    if (u->limit > 0 && serving >= u->used / 2)
+    in.saturation = in.running >= WORKING_MIN ? busiest_with_waits : busiest;
+    if (u->limit > 0 && in.running >= u->used / 2)
         in.saturation = fmax(in.saturation, u->used / u->limit);
     if (in.saturation > 1 || waits_for_disk(d) || (in.running >= WORKING_MIN && sheds_load(d)))
         in.saturation = 1;
@@ -87,7 +87,7 @@ static double urgency(struct instance in) {
     if (in.daemon == NULL || in.saturation < LOAD_SATURATED)
         return 0;
     const bool is_on_request_path = has_role(in.daemon, "storage") || has_role(in.daemon, "router");
-    return in.saturation + in.running + (is_on_request_path ? 2 : 0);
+    return in.saturation + fmin(in.running, 1) + (is_on_request_path ? 2 : 0);
 }
 
 /* ---- the advice */

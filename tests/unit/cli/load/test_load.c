@@ -18,6 +18,7 @@ struct daemon_case {
     double running, waiting, idle, limit;
     const char *metrics;
     bool is_down;
+    bool has_pool; /* three such threads */
 };
 
 /* The advice must name the first daemon, if any. */
@@ -57,7 +58,11 @@ static const struct load_case {
     {"one of several machines is full",
      {{"router", "http", 0.5, .waiting = 0.5}},
      LOAD_MACHINE,
-     .command = "ZONE=HOST"},
+     .command = "=HOST"},
+    {"a starved pool",
+     {{"router", "compute", 0.02, 0.97, .has_pool = true}},
+     LOAD_MACHINE,
+     .deployment = DEPLOYMENT_LOCAL},
     {"clients use one router",
      {{"router", "http", 0.99, .idle = 0}, {"router", "http", 0.01, .idle = 4}},
      .limit = LOAD_IMBALANCE},
@@ -76,14 +81,16 @@ static const struct load_case {
 static void add_daemon(struct status *s, const struct daemon_case *c) {
     Tercet__Pb__HealthReply report = TERCET__PB__HEALTH_REPLY__INIT;
     Tercet__Pb__CpuUsage usage = TERCET__PB__CPU_USAGE__INIT;
-    Tercet__Pb__ThreadUsage thread = TERCET__PB__THREAD_USAGE__INIT, *threads = &thread;
+    Tercet__Pb__ThreadUsage thread = TERCET__PB__THREAD_USAGE__INIT;
+    Tercet__Pb__ThreadUsage *threads[] = {&thread, &thread, &thread};
     thread.name = (char *)(uintptr_t)c->thread;
-    thread.running = usage.used = c->running;
+    thread.running = c->running;
     thread.waiting = c->waiting;
     usage.limit = c->limit > 0 ? c->limit : 8;
     usage.machine_idle = c->idle;
-    usage.threads = &threads;
-    usage.n_threads = 1;
+    usage.threads = threads;
+    usage.n_threads = c->has_pool ? 3 : 1;
+    usage.used = c->running * (double)usage.n_threads;
     report.ready = true;
     report.metrics = (char *)(uintptr_t)c->metrics;
     report.usage = c->thread ? &usage : NULL;
