@@ -135,7 +135,25 @@ static void check_replication_latency(struct status *s, const struct status_daem
     check_rate(s, d, all - fast, all, 0.01, "batches took longer than 4 s to replicate", &slow);
 }
 
+/* A node lowers its limit after any stall, even if the demand stays far below it. A leader also
+ * throttles on behalf of its followers. */
+static void check_overload(struct status *s, const struct status_daemon *d) {
+    static const struct status_advice overloaded = {"TercetNodeOverloaded",
+                                                    "Find the busy tables with `tercet top`.",
+                                                    "docs/runbooks/overloaded-node.md"};
+    if (samples_value(d->report->metrics, "tercet_storage_extra_refused_permille") <= 0)
+        return;
+    for (const struct status_daemon *any = s->daemons; any < s->daemons + s->daemon_count; any++) {
+        if (any->report && increase(any, "tercet_storage_throttled_node_total", "", "") > 0) {
+            status__add_for(s, d, true, &overloaded,
+                            "%s: requests are throttled because of overload", d->node);
+            return;
+        }
+    }
+}
+
 void status__check_rates(struct status *s, const struct status_daemon *d) {
+    check_overload(s, d);
     check_errors(s, d);
     check_probes(s, d);
     check_latency(s, d);

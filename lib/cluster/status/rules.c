@@ -249,12 +249,6 @@ static const struct rule rules[] = {
     {"tercet_router_audit_failed_total", HOUR_INCREASE, 0,
      "# audit records could not be written in the last hour",
      FOLLOW("TercetAuditLogFails", "audit-log")},
-    {"tercet_storage_extra_refused_permille",
-     GAUGE,
-     0,
-     "requests are throttled because of overload",
-     {"TercetNodeOverloaded", "Find the busy tables with `tercet top`.",
-      "docs/runbooks/overloaded-node.md"}},
 };
 
 static double counter_increase(const struct status_daemon *d, const struct rule *r) {

@@ -8,6 +8,7 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
@@ -31,6 +32,13 @@ class Operations:
         self.db, self.second = cluster.client(0, **once), cluster.client(1, **once)
         self.streams, self.iam = cluster.client(0, "dynamodbstreams", **once), cluster.client(1, "iam", **once)
         self.all = [self.identity, self.stream, self.transaction, self.index, self.backup, self.export, self.console]
+        self.slowest = 0  # seconds, among the requests that wait for nothing but storage
+        self.db.meta.events.register("before-call.dynamodb", lambda context, **_: context.update(began=time.monotonic()))
+        for name in ("PutItem", "DescribeTable", "DescribeBackup", "DescribeExport"):
+            self.db.meta.events.register(f"after-call.dynamodb.{name}", self.note_latency)
+
+    def note_latency(self, context, **_):
+        self.slowest = max(self.slowest, time.monotonic() - context["began"])
 
     def table(self, name, **settings):
         self.db.put_item(TableName=make_table(self.db, name, **settings), Item=ITEM)
@@ -103,7 +111,7 @@ def unstarted():
 
 def findings(cluster):
     status = json.loads(cluster.tercet("status", "--json", "--data", cluster.data, check=False).stdout)
-    return {finding["text"] for finding in status["problems"] + status["warnings"]}
+    return {f"{finding['alert']}: {finding['text']}" for finding in status["problems"] + status["warnings"]}
 
 
 @pytest.mark.parametrize("number", range(STARTS))
@@ -116,6 +124,9 @@ def test_everything_works_at_once(unstarted, busy_machine, number):
         while wait(running, timeout=0.1).not_done:
             wrong |= findings(unstarted)
     wrong |= findings(unstarted) | {f"{name}: {result.exception()!r}" for result, name in running.items() if result.exception()}
+    if operations.slowest > 0.5:  # the machine is so busy that a report of slow requests is true
+        print(f"a request took {operations.slowest:.1f} s; the findings were {sorted(wrong)}")
+        wrong = {text for text in wrong if not text.startswith("TercetRouterSlow")}
     if wrong:
         print(unstarted.logs())
     assert not wrong, "\n".join(sorted(wrong))

@@ -44,7 +44,8 @@ static const struct fault {
      "tercet_router_failed_total 3\ntercet_router_requests_total{op=\"Scan\",outcome=\"ok\"} 99"},
     {"TercetRouterSlow", "router",
      SLOW("0.268435456", 90) SLOW("1.073741824", 99) SLOW("+Inf", 99)},
-    {"TercetNodeOverloaded", "storage", "tercet_storage_extra_refused_permille 1"},
+    {"TercetNodeOverloaded", "storage",
+     "tercet_storage_extra_refused_permille 1\ntercet_storage_throttled_node_total 1"},
     {"TercetKindGone", "archiver", DOWN},
     {"TercetDaemonDown", "gac", DOWN},
     {"TercetDaemonNotReady", "memds", UNREADY},
@@ -204,6 +205,14 @@ static void slow_first_requests_are_not_a_slow_router(void **state) {
     assert_int_equal(status.finding_count, 0);
 }
 
+static void a_limit_that_throttles_nothing_is_no_overload(void **state) {
+    (void)state;
+    check("storage",
+          "tercet_storage_extra_refused_permille 100\ntercet_storage_throttled_node_total 5",
+          "tercet_storage_throttled_node_total 5");
+    assert_int_equal(status.finding_count, 0);
+}
+
 static void a_router_that_stays_slow_is_reported(void **state) {
     (void)state;
     check("router", REQUESTS(0, 53), REQUESTS(0, 50));
@@ -332,6 +341,7 @@ int main(void) {
         cmocka_unit_test(every_alert_is_a_problem),
         cmocka_unit_test(a_healthy_cluster_has_no_findings),
         cmocka_unit_test(slow_first_requests_are_not_a_slow_router),
+        cmocka_unit_test(a_limit_that_throttles_nothing_is_no_overload),
         cmocka_unit_test(a_router_that_stays_slow_is_reported),
         cmocka_unit_test(an_interrupted_scrub_is_a_warning_after_the_problems),
         cmocka_unit_test(a_missed_comparison_is_a_warning_despite_earlier_ones),
