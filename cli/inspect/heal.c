@@ -179,6 +179,7 @@ static int run_heal(const struct command_call *call) {
     bool is_healed = check_groups(call->cluster, &w, /* measure_rate= */ !options.watch);
     while (options.watch && !is_healed) {
         posix_sleep_ms(ROUND_MS);
+        cluster_discover(call->cluster); /* a replica may be on a node that has just joined */
         is_healed = check_groups(call->cluster, &w, /* measure_rate= */ false);
     }
     return is_healed ? 0 : 1;

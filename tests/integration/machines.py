@@ -31,7 +31,7 @@ from net import HUB, Host, make_hub  # noqa: E402
 
 BIN, WORK = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2])
 DEPLOY = WORK / "cluster"
-A, B, C, D, E = (f"10.77.0.{n}" for n in (11, 12, 13, 14, 15))
+A, B, C, D, E, F = (f"10.77.0.{n}" for n in range(11, 17))
 ITEMS = 60
 
 
@@ -185,8 +185,17 @@ def change():
     init("--remove", D)
     wait_for("every group has three replicas without the removed machine", 60, lambda: is_healed(a))
     put(c.client(), 2 * ITEMS)
+
+    c.stop(signal.SIGKILL)
+    watch = subprocess.Popen(a.command(BIN / "tercet", "heal", "--watch"), stdout=subprocess.PIPE)
+    watch.stdout.readline()
+    init(f"c={F}")
+    f = Machine(F)
+    f.install()
+    watch.communicate(timeout=90)
+    assert watch.returncode == 0, "the command sees the replicas on a node that joined after its start"
     assert count(e.client()) == 3 * ITEMS
-    for m in (a, c, e):
+    for m in (a, e, f):
         m.stop()
     print("every item is there")
 
