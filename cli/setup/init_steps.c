@@ -161,12 +161,24 @@ static void print_machine_restart(const struct plan *p, size_t at, const struct 
     for (size_t i = 0; i < plan_extra_node_count(p, at); i++)
         printf("  ssh root@%s tercet heal --watch\n  ssh root@%s systemctl restart tercet@%s\n",
                host, host, daemon_extra_node(i));
-    /* The new routers must serve before the only old one stops. */
-    if (plan_extra_node_count(p, at) > 0 && has_changed(m, "routers"))
-        printf("  ssh root@%s tercet status --wait 120\n", host);
     printf("  ssh root@%s tercet heal --watch\n  ssh root@%s systemctl restart", host, host);
     print_units(&m->after, /* with_extra_nodes= */ false);
     printf("\n");
+}
+
+/* When a single machine grows, the new routers must serve before its own is restarted. This does
+ * not use `tercet status`, which fails if the old machine is overloaded. */
+static void print_router_waits(const struct plan *p, const struct init_machine *machines) {
+    const char *title = "Wait until the new routers are ready:\n\n";
+    for (size_t i = 1; p->has_extra_nodes && i < p->count; i++) {
+        if (!machines[i].is_new)
+            continue;
+        printf("%s  ssh root@%s 'until tercet health %d; do sleep 1; done'\n", title,
+               p->machines[i].host,
+               daemon_kinds[DAEMON_ROUTER].rpc_port + DAEMON_ADMIN_PORT_OFFSET);
+        title = "";
+    }
+    fputs(title[0] ? "" : "\n", stdout);
 }
 
 static void print_restarts(const struct plan *p, const struct init_machine *machines) {
@@ -267,6 +279,7 @@ void init_steps_print(const struct plan *p, const struct init_machine *machines)
     print_installs(p, machines, /* is_new= */ true,
                    "Install the package on each new machine, and then run:\n\n");
     print_installs(p, machines, /* is_new= */ false, "Update the existing machines:\n\n");
+    print_router_waits(p, machines);
     print_restarts(p, machines);
     print_first_use(p);
     print_further_steps(p);

@@ -326,6 +326,7 @@ def test_one_machine_runs_three_storage_nodes_until_they_are_drained(work):
 
     printed = init(*MACHINES)[0]
     assert [line.count("tercet@storage") for line in re.findall(r"heal --watch\n.* restart (.*)", printed)] == [1, 1, 1]
+    assert printed.index("10.0.0.3 'until tercet health") < printed.index("systemctl restart")
     assert "--remove-extra-nodes" in init()[0] and len(hosts_of(work, "storage")) == 5
     printed = init("--remove-extra-nodes")[0]
     assert len(re.findall(r"drain (\S+) --watch && .* disable --now tercet@\1", printed)) == 2 and "restart" not in printed
