@@ -311,6 +311,10 @@ void status_diagnose(struct status *s) {
     s->diagnosis.effect_text = verdict.text;
     if (verdict.evidence)
         move_to_front(&g, verdict.evidence->cause);
+    /* Unexplained latency is less urgent than any fault. */
+    if (s->diagnosis.cause_count > 1 &&
+        strcmp(s->diagnosis.causes[0].alert, "TercetRouterSlow") == 0)
+        move_to_front(&g, 1);
 }
 
 /* ---- JSON */

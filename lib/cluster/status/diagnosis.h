@@ -28,7 +28,7 @@ struct status_cause {
 struct status_diagnosis {
     enum status_effect effect;
     const char *effect_text;
-    struct status_cause *causes; /* the cause of the effect comes first */
+    struct status_cause *causes; /* the gravest one for clients comes first */
     size_t cause_count;          /* 0 if the cluster is healthy */
 };
 

@@ -203,8 +203,6 @@ static const struct consequence failures[] = {
 };
 
 static const struct consequence limitations[] = {
-    {"TercetNodeOverloaded", NULL, "some requests are throttled"},
-    {"TercetRouterSlow", NULL, "some recent requests were slow"},
     {"TercetKindGone", "memds", "routers cannot find new tables"},
     {"TercetKindGone", "archiver", "new writes are not backed up"},
     {"TercetDaemonNotReady", "archiver", "new writes are not backed up"},
@@ -218,6 +216,8 @@ static const struct consequence limitations[] = {
     {"TercetKindGone", "replicator", "replication between regions is delayed"},
     {"TercetRegionUnreachable", NULL, "replication between regions is delayed"},
     {"TercetReplicationBacklog", NULL, "replication between regions is delayed"},
+    {"TercetNodeOverloaded", NULL, "some requests are throttled"},
+    {"TercetRouterSlow", NULL, "some recent requests were slow"},
 };
 
 static bool is_unusable_router(const struct status *s, const struct status_daemon *d) {

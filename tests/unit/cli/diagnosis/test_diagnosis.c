@@ -151,8 +151,13 @@ static void an_isolated_node_is_no_outage(void **state) {
     EXPECT(STATUS_SERVED, "All tables are served.", "storage-c cannot reach the leaders*");
 }
 
-static void the_cause_of_the_effect_comes_first(void **state) {
+static void the_most_urgent_cause_comes_first(void **state) {
     (void)state;
+    const char *earlier = "tercet_router_request_seconds_bucket{op=\"GetItem\",le=\"+Inf\"} 1";
+    status.daemons[DAEMON_ROUTER].report->counters_recent = strdup(earlier);
+    report("router-a", "tercet_router_request_seconds_bucket{op=\"GetItem\",le=\"+Inf\"} 9");
+    report("storage-a", "tercet_storage_clock_wrong 1");
+    EXPECT(STATUS_DEGRADED, "*were slow.", "storage-a: its clock*", "router-a: *");
     silence("storage-a", STATUS_HUNG);
     silence("router-*", STATUS_STOPPED);
     EXPECT(STATUS_OUTAGE, "Nothing is served.", "router-a, router-b and router-c are down.",
@@ -255,7 +260,7 @@ int main(void) {
         TEST(a_lost_quorum_explains_its_symptoms),
         TEST(one_dead_node_does_not_explain_a_lost_quorum),
         TEST(an_isolated_node_is_no_outage),
-        TEST(the_cause_of_the_effect_comes_first),
+        TEST(the_most_urgent_cause_comes_first),
         TEST(an_observer_that_is_cut_off_claims_no_outage),
         TEST(groups_may_have_vanished_with_three_nodes),
         TEST(a_full_disk_matters_while_its_node_leads),
