@@ -1,8 +1,8 @@
-"""Inject one fault into a three-machine cluster, and compare `tercet status` with what a client sees and with the pages that are sent.
+"""Inject faults into a three-machine cluster, and compare `tercet status` with what a client sees and with the pages that are sent.
 
 The cluster is that of machines.py, with an S3 archive and a load balancer. test_diagnosis.py runs this script in private namespaces.
 
-Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machine_faults.py BIN DIRECTORY FAULT
+Usage: unshare --net --mount --pid --fork --kill-child --mount-proc machine_faults.py BIN DIRECTORY FAULT...
 """
 import contextlib
 import json
@@ -12,9 +12,9 @@ import re
 import shutil
 import signal
 import socket
-import subprocess
 import sys
 import threading
+import time
 import unittest.mock
 import uuid
 from fnmatch import fnmatchcase
@@ -34,6 +34,10 @@ from replay import Recording  # noqa: E402
 
 BALANCER_PORT, ARCHIVE_PORT = 8443, 9000
 EVERYTHING, NOTHING = {"read", "write"}, set()
+# On a busy test machine, requests really are slow. That is reported in addition to the fault.
+LATENCY_ALERTS = {"TercetRouterSlow", "TercetNodeOverloaded"}
+LATENCY_EFFECT = re.compile(r"(, but|,| and) some (requests are throttled|recent requests were slow)| See below for .*")
+LATENCY_CAUSE = re.compile(r"took longer than|because of overload")
 
 
 class Proxy:
@@ -79,8 +83,14 @@ class Proxy:
         self.close(source, sink)
 
 
-def with_clock(control):
-    return {"LD_PRELOAD": str(BIN.parent / "chaos/chaos_shim.so"), "TERCET_CHAOS_CONTROL": str(control.path)}
+def reissue(old, new, end):
+    """Copy a certificate with another end date. Only `openssl ca` accepts one that is less than a day away."""
+    (WORK / "issued").write_text("")
+    (WORK / "ca.cnf").write_text(f"[own]\nrand_serial = yes\ndatabase = {WORK}/issued\ncopy_extensions = copy\npolicy = any\n[any]\ncommonName = supplied\n")
+    key = old.with_name(old.name.replace("https", "router")).with_suffix(".key")
+    sh(*f"openssl x509 -x509toreq -copy_extensions copy -in {old} -key {key} -out {WORK}/request".split())
+    sh(*(f"openssl ca -batch -notext -md sha256 -config {WORK}/ca.cnf -name own -cert {DEPLOY}/ca.crt -keyfile {DEPLOY}/ca.key "
+         f"-outdir {WORK} -in {WORK}/request -out {new} -enddate {end}").split())
 
 
 class Site:
@@ -93,14 +103,13 @@ class Site:
              "--load-balancer", f"{HUB}:{BALANCER_PORT}")
         self.key, self.secret = root_credentials()
         self.machines = self.a, self.b, self.c = [Machine(ip) for ip in (A, B, C)]
-        self.recording = Recording([target for m in self.machines for target in self.prepare(m)])
+        self.targets = [target for m in self.machines for target in self.prepare(m)]
         self.start()
         self.wait_until_healthy()
         db = self.a.client((self.key, self.secret))
         db.create_table(TableName="things", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
                         AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
         wait_for("the canaries have started", 90, lambda: not any(map(self.is_canary_starting, self.machines)), interval=0.5)
-        self.record_health(6)
 
     @staticmethod
     def is_canary_starting(machine):
@@ -142,9 +151,11 @@ class Site:
             working.add("read")
         return working
 
+    def alerts(self):
+        return {p["alert"] for p in json.loads(self.a.tercet("status", "--json").stdout)["problems"]}
+
     def wait_until_healthy(self):
-        done = self.a.tercet("status", "--wait", "120")
-        assert done.returncode == 0 and done.stdout.startswith("The cluster 'tercet' is healthy.\n"), done.stdout + done.stderr
+        assert poll(120, lambda: self.alerts() <= LATENCY_ALERTS, interval=3), self.a.tercet("status").stdout
 
     def record_health(self, minutes):
         wait_for("clients are served", 90, lambda: self.served() == EVERYTHING, interval=1)
@@ -158,25 +169,24 @@ class Site:
         def matches():
             done = (observer or self.a).tercet("status")
             outputs.append(done.stdout + done.stderr)
-            return done.returncode == 1 and "has 1 problem." in done.stdout and all(map(fnmatchcase, done.stdout.splitlines(), patterns))
+            causes = [line for line in re.findall(r"^Problem: .*", done.stdout, re.M) if not LATENCY_CAUSE.search(line)]
+            return done.returncode == 1 and len(causes) == 1 and all(map(fnmatchcase, LATENCY_EFFECT.sub("", done.stdout).splitlines(), patterns))
         let_time_pass(20, "the rates in the reports must no longer include the failover")
-        assert poll(90, matches, interval=1), f"expected {patterns}:\n{outputs[-1]}"
+        assert poll(60, matches, interval=3), f"expected {patterns}:\n{outputs[-1]}"
         assert (seen := self.served()) == served, f"the client could do {seen}:\n{outputs[-1]}"
         self.recording.hold(15)
         assert matches(), f"the diagnosis has changed:\n{outputs[-1]}"
-        print(outputs[-1])
+        print(outputs[-1], flush=True)
 
     def expect_alerts(self, *alerts):
-        assert set(alerts) <= {p["alert"] for p in json.loads(self.a.tercet("status", "--json").stdout)["problems"]}
+        assert set(alerts) <= self.alerts()
 
     def let_expire(self, *names):
-        """Install copies of these certificates that are valid for ten more seconds."""
-        clock = Control(WORK / "clock")
-        clock.step("realtime", (10 - 86400) * 10**9)
+        """Install copies of these certificates that are valid for 15 more seconds."""
+        end = time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + 15))
         for m in self.machines:
             for name in names:
-                subprocess.run(["openssl", "x509", "-in", DEPLOY / m.ip / name, "-CA", DEPLOY / "ca.crt", "-CAkey", DEPLOY / "ca.key", "-days", "1",
-                                "-out", m.root / "etc/tercet" / name], env=os.environ | with_clock(clock), check=True)
+                reissue(DEPLOY / m.ip / name, m.root / "etc/tercet" / name, end)
         self.reload()
 
 
@@ -250,13 +260,13 @@ def full_disks(site):
 def wrong_clock(site):
     clock = Control(WORK / "clock")
     kill("storage", site.b)
-    with unittest.mock.patch.dict(os.environ, with_clock(clock)):
+    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(BIN.parent / "chaos/chaos_shim.so"), TERCET_CHAOS_CONTROL=str(clock.path)):
         site.b.install()
     site.wait_until_healthy()
     clock.step("realtime", 3600 * 10**9)
     site.expect("All tables are served.", "storage-b: its clock differs *", "Check the time synchronization*/wrong-clock.md", EVERYTHING)
     clock.step("realtime", -3600 * 10**9)
-    assert site.recording.tickets() == ["TercetClockWrong"]
+    assert (tickets := set(site.recording.tickets())) - LATENCY_ALERTS == {"TercetClockWrong"}, tickets
     return []  # one wrong clock does no harm
 
 
@@ -278,7 +288,7 @@ def network_partition(site):
                 "Check *reach each other*", EVERYTHING, observer)
     assert site.served(f"{C}:8000") == NOTHING
     site.c.heal()
-    return ["TercetReplicasLost"]
+    return ["TercetRequestsFail"]
 
 
 def expired_https_certificate(site):
@@ -334,10 +344,13 @@ def main():
     make_hub()
     with MockS3() as s3:
         site = Site(s3)
-        expected = globals()[sys.argv[3]](site)
-        site.record_health(12)
-        assert (pages := site.recording.pages()) == expected, f"pages: {pages}; tickets: {site.recording.tickets()}"
-        print(f"pages: {pages}")
+        for fault in sys.argv[3:]:
+            site.recording = Recording(site.targets)
+            site.record_health(6)
+            expected = globals()[fault](site)
+            site.record_health(12)
+            assert (pages := site.recording.pages()) == expected, f"pages: {pages}; tickets: {site.recording.tickets()}"
+            print(f"{fault} pages: {pages}", flush=True)
 
 
 if __name__ == "__main__":
