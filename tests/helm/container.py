@@ -6,12 +6,17 @@ import pathlib
 import re
 import signal
 import subprocess
+import sys
 
-from commands import attempt
+from commands import ROOT, attempt
+
+sys.path.append(str(ROOT / "tests/chaos"))
+from control import Control  # noqa: E402
 
 IMAGE = ["--ro-bind", "/usr", "/usr", "--ro-bind", os.environ["TERCET_BIN"], "/usr/local/bin", "--ro-bind", "/etc/ssl", "/etc/ssl",
          *(word for name in ("bin", "lib", "lib64") for word in ("--symlink", f"usr/{name}", f"/{name}")), "--proc", "/proc", "--dev", "/dev"]
 IMAGE_ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/nonexistent", "TERCET_LOCAL_DIR": "/data"}
+SLOW_DISK_LIBRARY = pathlib.Path(os.environ["TERCET_BIN"]).parent / "chaos/chaos_shim.so"
 
 
 def expand(text, environment):
@@ -25,6 +30,12 @@ class Container:
         self.as_user = ["setpriv", f"--reuid={security['runAsUser']}", f"--regid={security['runAsGroup']}", f"--groups={security['fsGroup']}", "--no-new-privs"]
         mounts = [("--ro-bind", "/etc/resolv.conf", "/etc/resolv.conf")]
         mounts += [("--ro-bind" if m.get("readOnly") else "--bind", volumes[m["name"]], m["mountPath"]) for m in spec["volumeMounts"]]
+        if spec["image"].endswith(":slow") and spec["name"] == "storage":  # a release that passes its probes, but writes slowly
+            control = Control(log.with_suffix(".control"))
+            control.slow(150, 1.0)
+            control.path.chmod(0o666)
+            mounts += [("--ro-bind", SLOW_DISK_LIBRARY, "/slow.so"), ("--bind", control.path, "/control")]
+            self.as_user += ["env", "LD_PRELOAD=/slow.so", "TERCET_CHAOS_CONTROL=/control"]
         parents = sorted({str(parent) for _, _, path in mounts for parent in pathlib.PurePath(path).parents})
         command = [expand(word, environment) for word in spec["command"] + spec.get("args", [])]
         reader, writer = os.pipe()

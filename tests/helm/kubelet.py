@@ -96,6 +96,8 @@ class Pod:
     def report(self, phase):
         conditions = [{"type": "Ready", "status": str(self.is_ready)}]
         status = {"phase": phase, "podIP": self.address, "podIPs": [{"ip": self.address}], "conditions": conditions}
+        if phase == "Failed":
+            status["containerStatuses"] = [{"name": self.spec["name"], "state": {"terminated": {"exitCode": self.exit_codes[-1]}}}]
         if status != self.status:
             code, response = self.api.request("PATCH", f"{self.path}/status", {"metadata": {"uid": self.uid}, "status": status})
             assert code in (200, 404), response

@@ -113,9 +113,17 @@ def test_the_scrape_jobs_are_those_that_the_alert_rules_expect():
     assert jobs == {job["job_name"] for job in yaml.safe_load((ROOT / "docs/alerts/prometheus.yml").read_text())["scrape_configs"]}
 
 
-def test_the_default_image_tag_is_the_version_of_tercet():
+def test_the_default_image_tag_is_the_version_of_the_packaged_chart(tmp_path):
     version = run(f"{os.environ['TERCET_BIN']}/tercet", "--version").split()[1]
-    assert {spec["containers"][0]["image"] for spec in pod_specs(render({})).values()} == {f"registry.example.org/tercet:{version}"}
+    run("helm", "package", CHART, "--destination", tmp_path, "--version", version, "--app-version", version)
+    for chart, tag in ((tmp_path / f"tercet-{version}.tgz", version), (CHART, "0.1.0")):
+        assert {spec["containers"][0]["image"] for spec in pod_specs(render({}, chart=chart)).values()} == {f"registry.example.org/tercet:{tag}"}
+
+
+@pytest.mark.parametrize(("setting", "interval", "seconds"), [(None, "1s", 10), (30, "500ms", 30), (10, "1m", 61), (10, 1200000, 1201), (0, "1m", 0)])
+def test_an_upgrade_watches_for_longer_than_the_interval_of_the_canaries(setting, interval, seconds):
+    specs = pod_specs(render({"hooks": {"watchSeconds": setting}, "canary": {"options": {"interval-ms": interval}}}))
+    assert specs["tercet-rollout"]["containers"][0]["args"][2] == str(seconds)
 
 
 @pytest.mark.parametrize("component", ["storage", "router", "canary"])

@@ -193,12 +193,29 @@ def test_routers_use_changed_secrets_without_a_restart(cluster, ledger):
 def test_a_new_image_replaces_one_pod_per_component_at_a_time(cluster, ledger):
     old, replicas = cluster.daemons(), cluster.replicas()
     cluster.kubelet.most_unready.clear()
-    cluster.upgrade("image.tag=next")
+    cluster.shell("version=next; " + guide_blocks("Change settings or upgrade")[1])
+    *_, job = cluster.kubelet.current("rollout").values()
+    assert job.log.read_text().count("requests since") >= 3
     assert all(pod.spec["image"].endswith(":next") and pod.is_ready for pod in cluster.daemons().values())
     assert all(pod.exit_codes == [0] for pod in old.values())
     assert {cluster.kubelet.most_unready[pod.component] for pod in old.values()} == {1}, cluster.kubelet.most_unready
     cluster.wait_until_healthy()
     assert cluster.replicas() == replicas
+    ledger.check()
+
+
+def test_a_slow_image_is_rolled_back(cluster, ledger):
+    before, pods_before = cluster.daemons(), set(cluster.kubelet.pods)
+    command = guide_blocks("Change settings or upgrade")[1]
+    assert "rolled back" in cluster.shell(f"version=slow; exec 2>&1; ! {command}")
+    jobs = [pod for uid, pod in cluster.kubelet.pods.items() if uid not in pods_before and pod.component == "rollout"]
+    assert [pod.exit_codes for pod in jobs] == [[3], [0]]
+    upgrade, rollback = (pod.log.read_text() for pod in jobs)
+    print(upgrade, rollback)
+    assert "a response takes" in upgrade and "checking" not in rollback
+    assert {pod.spec["image"] for pod in cluster.daemons().values()} == {before[A0].spec["image"]}
+    assert uids(cluster)[C0] == before[C0].uid
+    cluster.wait_until_healthy()
     ledger.check()
 
 
@@ -226,7 +243,7 @@ def test_scaling_up_restarts_nothing(cluster, ledger):
 
 def test_a_setting_replaces_storage_pods_one_at_a_time_and_drains_none(cluster, ledger):
     old = cluster.kubelet.current("storage").values()
-    [block] = guide_blocks("Change settings or upgrade")
+    block = guide_blocks("Change settings or upgrade")[0]
     cluster.kubelet.most_unready.clear()
     cluster.shell(block)
     assert all("--cache-bytes=512M" in pod.spec["args"] for pod in cluster.kubelet.current("storage").values())

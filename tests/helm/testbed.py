@@ -47,7 +47,8 @@ class Cluster:
 
     def shell(self, script):
         print(script, flush=True)
-        return run("bash", "-e", "-o", "pipefail", "-c", script, cwd=self.home, env=os.environ | S3_KEYS, stdin=subprocess.DEVNULL)
+        return run("bash", "-e", "-o", "pipefail", "-c", script, cwd=self.home, env=os.environ | S3_KEYS | {"version": "first"},
+                   stdin=subprocess.DEVNULL)
 
     def try_upgrade(self, *settings, timeout="5m"):
         return attempt("helm", "upgrade", "tercet", CHART, "-n", "tercet", "--reset-then-reuse-values", f"--timeout={timeout}",

@@ -2,7 +2,7 @@
 
 image:
   repository: "" # required: where you have pushed the image of docker/Dockerfile
-  tag: "" # empty: the chart's appVersion
+  tag: "" # empty: the chart's appVersion, which follows the release only in a packaged chart
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets
 
@@ -111,6 +111,7 @@ replicator:
 
 # The Jobs that drain storage pods, replace outdated pods, and wait until all pods are ready.
 hooks:
+  watchSeconds: 10 # how long an upgrade watches errors and latency after each round of pods; 0 turns this check off
   resources: {requests: {cpu: 50m, memory: 64Mi}}
   nodeSelector: {}
   tolerations: []

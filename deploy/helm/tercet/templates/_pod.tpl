@@ -67,6 +67,10 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   backoffLimit: 1
+  # Status 3 means that the cluster has degraded. A second attempt would take the degraded cluster as its baseline.
+  podFailurePolicy:
+    rules:
+      - {action: FailJob, onExitCodes: {containerName: {{ .name }}, operator: In, values: [3]}}
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
