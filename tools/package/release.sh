@@ -32,7 +32,7 @@ image() { # name, stage, a script that must succeed in the image
   docker save "$1:$version" | gzip -n >"$out/$1-image_${version}_$architecture.tar.gz"
 }
 image tercet cluster "for program in /usr/local/bin/tercet*; do \$program --version | grep -F ' $version '; done
-                      ls /usr/share/tercet/docs/runbooks/README.md /usr/share/tercet/docs/alerts/tercet.rules.yml"
+                      cd /usr/share/tercet; ls docs/runbooks/README.md docs/alerts/tercet.rules.yml"
 image tercet-balancer balancer 'haproxy -v'
 
 begin "package the chart"
