@@ -182,9 +182,16 @@ static const char *fit_command(struct status *s, const char *action) {
                         deployment_tercet(&s->deployment, arguments).text, end);
 }
 
-/* If slow or throttled requests have a known bottleneck, relieving it is the action. */
+static bool may_result_from_load(const struct status_finding *f) {
+    return status__has_alert(f, "TercetRouterSlow") ||
+           status__has_alert(f, "TercetNodeOverloaded") ||
+           status__has_alert(f, "TercetTableUnavailable") ||
+           status__has_alert(f, "TercetRouterErrors");
+}
+
+/* If slow, throttled or failing requests have a known bottleneck, relieving it is the action. */
 static const char *action_for(struct status *s, const struct status_finding *f) {
-    if (!status__has_alert(f, "TercetRouterSlow") && !status__has_alert(f, "TercetNodeOverloaded"))
+    if (!may_result_from_load(f))
         return fit_command(s, f->advice.action);
     const struct load_advice a = load_assess(s).advice;
     if (a.limit == LOAD_NONE || (strcmp(a.role, "storage") != 0 && strcmp(a.role, "router") != 0))

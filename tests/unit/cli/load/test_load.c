@@ -113,7 +113,32 @@ static void test_advice(void **state) {
     }
 }
 
+static bool is_action_the_advice(const char *alert, double running) {
+    const struct status_finding problem = {
+        .is_problem = true, .advice = {alert, "Investigate.", "page.md"}, .text = "a problem"};
+    struct status s = {0};
+    add_daemon(&s, &(struct daemon_case){"storage", "store", running, .idle = 4});
+    const char *action = status_advise(&s, &problem).action;
+    const bool is_advice = strstr(action, "first is saturated. Add a storage node") != NULL;
+    status_deinit(&s);
+    return is_advice;
+}
+
+static void test_advice_is_the_action_for_slow_and_failing_requests(void **state) {
+    static const char *const alerts[] = {"TercetRouterSlow", "TercetNodeOverloaded",
+                                         "TercetTableUnavailable", "TercetRouterErrors"};
+    (void)state;
+    for (size_t i = 0; i < sizeof alerts / sizeof alerts[0]; i++) {
+        assert_true(is_action_the_advice(alerts[i], /* running= */ 0.95));
+        assert_false(is_action_the_advice(alerts[i], /* running= */ 0.5));
+    }
+    assert_false(is_action_the_advice("TercetGroupsLeaderless", /* running= */ 0.95));
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_advice)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_advice),
+        cmocka_unit_test(test_advice_is_the_action_for_slow_and_failing_requests),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
