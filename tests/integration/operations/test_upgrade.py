@@ -106,7 +106,8 @@ def test_a_script_gets_the_same_decision(own_cluster, tmp_path):
     baseline = step("baseline", "--watch", "3").stdout.strip()
     done = step("check", "--baseline", baseline)
     assert done.returncode == 0 and int(done.stdout.split()[0]) > 0, done
-    page.slow(150, 1.0)
+    *_, responses, latency_s = map(float, baseline.split(","))
+    page.slow(150 + 5 * 1000 * latency_s / responses, 1.0)  # the limit is relative, and a busy machine has a slow baseline
     done = step("check", "--baseline", baseline)
     assert done.returncode == 1 and "has degraded" in done.stderr, done
     assert step("check").returncode == 0, "a rollback must be able to continue on a slow cluster"
