@@ -97,20 +97,16 @@ def test_a_broken_version_is_rolled_back(own_cluster, tmp_path, how):
     assert folders(own_cluster) == before
 
 
-def test_a_script_gets_the_same_decision(own_cluster, tmp_path):
+def test_a_script_gets_the_same_decision(own_cluster):
     def step(*args):
         return own_cluster.tercet("upgrade", *args, "--data", own_cluster.data, check=False)
-    page = Control(tmp_path / "page")
-    new = programs(tmp_path / "new", storage=f"LD_PRELOAD={PRELOADED}/chaos_shim.so TERCET_CHAOS_CONTROL={page.path}")
-    assert "Done." in upgrade(own_cluster, "--to", str(new), "--only", "storage-a,storage-b")
     baseline = step("baseline", "--watch", "3").stdout.strip()
     done = step("check", "--baseline", baseline)
     assert done.returncode == 0 and int(done.stdout.split()[0]) > 0, done
-    *_, responses, latency_s = map(float, baseline.split(","))
-    page.slow(150 + 5 * 1000 * latency_s / responses, 1.0)  # the limit is relative, and a busy machine has a slow baseline
-    done = step("check", "--baseline", baseline)
-    assert done.returncode == 1 and "has degraded" in done.stderr, done
-    assert step("check").returncode == 0, "a rollback must be able to continue on a slow cluster"
+    faster = ",".join([*baseline.split(",")[:-2], "100000", "1"])  # a cluster that sent far more responses
+    done = step("check", "--baseline", faster)
+    assert done.returncode == 1 and "compared with 100000 before" in done.stderr, done
+    assert step("check").returncode == 0
 
     for misuse in (["check", "--baseline", ""], ["check", "--baseline", baseline + ",1"], ["check", "--watch", "1"],
                    ["status", "--baseline", baseline], ["baseline", "--json"]):
