@@ -186,6 +186,7 @@ services:
   autoadmin-a:
     <<: *daemon
     command: [sh, /etc/tercet/start.sh, autoadmin-a, a]
+    scale: ${TERCET_SCALE_AUTOADMIN_A:-1}
 
   canary-a:
     <<: *canary

@@ -28,8 +28,12 @@ remind_of_backup() {
   echo "Back up docker/.env and docker/production now, apart from this machine and from the off-site copy."
 }
 
+# Installing the files into empty volumes would start an empty cluster in place of the lost one.
+require_volumes() { run_in -T tools sh /etc/tercet/check-mode.sh </dev/null; }
+
 command_apply() {
   (($# == 0)) || usage_error "apply takes no arguments"
+  require_volumes
   install_files
   record_instances
   signal_service USR2 balancer
@@ -42,6 +46,7 @@ command_apply() {
 command_certificates() {
   local service
   [[ $# == 1 && $1 =~ ^(renew|add-ca|switch-ca|remove-old-ca)$ ]] || usage_error "certificates takes renew, add-ca, switch-ca or remove-old-ca"
+  require_volumes
   production_step certificates "$1"
   install_files
   signal_service USR2 balancer
@@ -92,13 +97,16 @@ parse_setup_options() {
   [[ -z $region || $host$(setting TERCET_HOSTS) ]] || usage_error "--region needs the --host at which other regions reach this machine"
 }
 
+# An image that cannot be pulled would make every later `up` fail, so the container is created first.
+enable_service() { quietly compose up --no-start --no-deps --no-recreate "$1" && enable_profile "$1"; }
+
 record_setup_options() {
   [[ -z $host ]] || record TERCET_HOSTS "$host" TERCET_PUBLISH_ADDRESS "$(setting TERCET_PUBLISH_ADDRESS 0.0.0.0)"
   [[ -z $copy || $copy == "$(setting TERCET_COPY)" ]] || record_copy "$copy" 1
-  [[ -z $monitoring ]] || enable_profile prometheus
+  [[ -z $monitoring ]] || enable_service prometheus
   if [[ $monitoring == grafana ]]; then
     record TERCET_GRAFANA_PASSWORD "$(setting TERCET_GRAFANA_PASSWORD "$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')")"
-    enable_profile grafana
+    enable_service grafana
   fi
   if [[ $region ]]; then
     record TERCET_REGION_NAME "$region"
@@ -110,11 +118,12 @@ record_setup_options() {
 choose_tools() { # image or nothing
   if is_production; then
     [[ -z $1 || $(pin_image "$1") == "$(setting TERCET_TOOLS_TAG)" ]] || fail "to change the image, run 'docker/cluster.sh upgrade $1'"
+    [[ ! -f $production/client.env ]] || require_volumes
     setting TERCET_TOOLS_TAG
   else
     local tag
     tag=$(pin_image "$1")
-    TERCET_IMAGE=$project TERCET_TOOLS_TAG=$tag admin sh /etc/tercet/check-mode.sh
+    TERCET_IMAGE=$project TERCET_TOOLS_TAG=$tag require_volumes
     echo "$tag"
   fi
 }

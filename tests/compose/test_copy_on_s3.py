@@ -23,7 +23,9 @@ def test_restore_from_s3(site):
         site.lose_machine_and_restore(load)
         load.stop()
         assert "The drill passed." in site.execute(*guide("Rehearse a restore"))
-        site.destroy()
+        site.down("-v")
+        for command in ("setup", "apply"):
+            site.refuses(f"docker/cluster.sh {command}", "if they were lost")
         site.refuses(guide("Restore")[0], "there is a newer copy")
     finally:
         server.kill()

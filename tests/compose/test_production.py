@@ -107,6 +107,7 @@ def test_monitor(site, load, tmp_path):
     (tmp_path / "Dockerfile").write_text('FROM debian:bookworm-slim\nCOPY prometheus /bin\nRUN install -d -o nobody /prometheus\n'
                                          'USER nobody\nENTRYPOINT ["prometheus"]\n')
     run("docker", "build", "-q", "-t", f"{IMAGE}-prometheus", tmp_path, env=site.env)
+    site.execute("docker/cluster.sh scale autoadmin-a 2")
     site.execute(f"export TERCET_PROMETHEUS_IMAGE={IMAGE}-prometheus", *guide("Monitor"), "docker/cluster.sh scale gac-a 2")
 
     def query(expression):
