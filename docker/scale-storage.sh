@@ -43,7 +43,7 @@ wait_for_nodes() {
     ((SECONDS < deadline)) || fail "the cluster does not report $count nodes of $service with all nodes up:"$'\n'"$nodes"
     sleep 1
   done
-  echo "$nodes"
+  grep -E '^(NODE|storage)' <<<"$nodes"
 }
 
 # A drain mark outlives its node, and would keep a later instance of that number empty.

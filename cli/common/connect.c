@@ -60,6 +60,12 @@ bool connect_read_config(const char *config, struct daemon_options *parser,
     return true;
 }
 
+/* The daemons of such a cluster add strict authentication to the file that commands read. */
+static bool is_compose_production(void) {
+    const char *mode = getenv("TERCET_MODE");
+    return mode && strcmp(mode, "production") == 0;
+}
+
 /* Take addresses, names and files from a configuration file. The strings are never freed. */
 static bool add_configured(struct cluster *c, struct cluster_options *o) {
     static struct daemon_options parser;
@@ -71,8 +77,8 @@ static bool add_configured(struct cluster *c, struct cluster_options *o) {
     for (size_t i = 0; i < found.scrubber.count; i++)
         cluster_add_scrubbers(c, found.scrubber.items[i]);
     c->config = o->config;
-    c->public_secret =
-        strcmp(found.auth, "local") == 0 && !daemon_listen_is_local(found.http_listen.items[0]);
+    c->public_secret = !is_compose_production() && strcmp(found.auth, "local") == 0 &&
+                       !daemon_listen_is_local(found.http_listen.items[0]);
     o->name = o->name ? o->name : found.cluster;
     if (o->tls.cert_path == NULL)
         o->tls = (struct rpc_tls){.cert_path = found.tls_cert,

@@ -17,6 +17,7 @@ pin_image() { # image, or nothing to build this clone
 }
 
 run_image() { docker run --rm --network none "$project$1" "${@:2}"; }
+recorded_version() { run_image "$(setting TERCET_TAG)" tercet --version | sed -n 1p; }
 can_copy() { [[ $(run_image "$1" tercet-backup --help) == *--archive-copy* ]]; }
 has_current_tools() { [[ $(run_image "$1" tercet upgrade --help) == *baseline* ]]; }
 require_current_tools() { has_current_tools "$1" || fail "this image is too old for cluster.sh; build one from this clone"; }
@@ -31,7 +32,7 @@ fail_rollback() {
 
 finish_rollback() {
   start_all
-  echo "The cluster runs $(run_image "$(setting TERCET_TAG)" tercet --version) again."
+  echo "The cluster runs $(recorded_version) again."
   warn_of_manual_copy
 }
 
@@ -90,7 +91,7 @@ command_upgrade() {
   done
   if has_current_tools "$tag"; then record TERCET_TOOLS_TAG "$tag"; fi
   start_all
-  echo "The cluster runs $(run_image "$tag" tercet --version). You can roll back until 'docker/cluster.sh tercet upgrade finalize'."
+  echo "The cluster runs $(recorded_version). You can roll back until 'docker/cluster.sh tercet upgrade finalize'."
   warn_of_manual_copy
 }
 

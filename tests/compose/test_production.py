@@ -38,6 +38,7 @@ def test_protections(site, load):
     for service, role in (("router-a", "router"), ("canary-a", "monitor")):
         assert f"urn:tercet:role:{role}" in site.execute(f"docker/compose.sh exec -T {service} openssl x509 -in /tls/node.crt -noout -ext subjectAltName")
         assert site.execute(f"docker/compose.sh exec -T {service} find /tls -name '*.key'").split() == ["/tls/node.key"]
+    assert "publicly known" not in site.execute("docker/cluster.sh tercet nodes")
     check_console(PORT + 3, *(site.files / "credentials").read_text().strip().split(":"))
     assert "1" in site.execute("""echo 'SELECT * FROM "load-1" WHERE k = 1;' | docker/cluster.sh tercet sql""")
 
