@@ -60,4 +60,5 @@ case ${1:-} in
   apply | upgrade | rollback | certificates) require_production && lock ;;
   *) usage_error "there is no command $1" ;;
 esac
+[[ $1 == setup || $1 == restore ]] || warn_of_unstarted_copy
 "command_$1" "${@:2}"

@@ -9,9 +9,11 @@ fail() {
   exit 1
 }
 
+# Reads a value as Compose does: without quotes, a comment or a carriage return.
 setting() { # name, default
   local value=''
-  [[ ! -f $settings ]] || value=$(sed -n "s/^$1=//p" "$settings" | tail -n 1 | sed -E "s/^['\"](.*)['\"]$/\1/")
+  [[ ! -f $settings ]] || value=$(sed -n "s/^$1=//p" "$settings" | tail -n 1 |
+    sed -E -e "s/^'([^']*)'.*/\1/" -e t -e 's/^"([^"]*)".*/\1/' -e t -e 's/[[:space:]]+(#.*)?$//')
   echo "${value:-${2:-}}"
 }
 
@@ -63,6 +65,7 @@ write_targets() {
   mv "$file.new" "$file"
 }
 
+[[ ! -e $settings || -r $settings ]] || fail "cannot read docker/.env; run this command as the user who set the cluster up"
 project=${COMPOSE_PROJECT_NAME:-$(setting TERCET_PROJECT tercet)}
 if is_production; then
   [[ $project == "$(setting TERCET_PROJECT)" ]] || fail "this clone manages the project $(setting TERCET_PROJECT); unset COMPOSE_PROJECT_NAME"

@@ -14,9 +14,13 @@ run_in() { COMPOSE_PROGRESS=quiet compose run --rm --no-deps "$@"; }
 tercet() { run_in -T tools tercet "$@" </dev/null; }
 admin() { run_in -T admin "$@" </dev/null; }
 admin_as_root() { run_in -T --user root admin "$@" </dev/null; }
-production_step() { run_in -T --user root -v "$production:/production" admin bash /etc/tercet/production.sh "$@" </dev/null; }
 
-is_running() { [[ $(daemon_services --filter status=running) == *storage* ]]; }
+# These steps do not mount the off-site copy, so that they work while its file server is down.
+production_step() {
+  TERCET_COPY_VOLUME=copy run_in -T --user root -v "$production:/production" admin bash /etc/tercet/production.sh "$@" </dev/null
+}
+
+is_running() { [[ $(daemon_services --filter status=running "$@") == *storage* ]]; }
 
 is_ready() { # service
   local container

@@ -27,6 +27,20 @@ warn_of_manual_copy() {
   fi
 }
 
+# `tercet status` cannot report this, because no daemon knows of the copy.
+warn_of_unstarted_copy() {
+  if has_copy && [[ -z $(setting TERCET_ARCHIVE_COPY) ]]; then
+    echo "Warning: the off-site copy is not being updated, because a setup or restore has not finished. Run 'docker/cluster.sh setup'." >&2
+  fi
+}
+
+# Docker creates a missing directory, so a missing mount causes no error.
+warn_of_local_copy() {
+  if admin sh -c '[ "$(stat -c %d /copy)" = "$(stat -c %d /volumes/storage-a)" ]' 2>/dev/null; then
+    echo "Warning: $(setting TERCET_COPY) is on the same file system as the data, and would be lost with it. Check that it is mounted." >&2
+  fi
+}
+
 # Makes the first copy in the foreground, and leaves the updates to tercet-backup. The daemon gets the location
 # even after a failure, so that it retries and `tercet status` reports the problem.
 start_copy() {
@@ -45,6 +59,7 @@ start_copy() {
   echo "$output"
   record TERCET_ARCHIVE_COPY "$url" TERCET_COPY_PRUNE_INTERVAL 24h
   replace backup-a
+  [[ $url != dir:* ]] || warn_of_local_copy
   warn_of_manual_copy
   ((status == 0)) || fail "the cluster serves, but has no off-site copy. Correct the cause and run 'docker/cluster.sh copy', or give setup another --copy"
 }
@@ -70,7 +85,14 @@ check_other_volumes_are_empty() {
 
 # Copying to a directory that is in use fails in any case, but the error shows whether the source has a restore point.
 copy_exists() { # number
-  [[ $(admin tercet archive copy "$(copy_url "$1")" dir:/etc/tercet 2>&1) == *"the target is not a copy"* ]]
+  local output
+  output=$(admin tercet archive copy "$(copy_url "$1")" dir:/etc/tercet 2>&1) || true
+  case $output in
+    *"the target is not a copy"*) return 0 ;;
+    *"has no restore point"* | *"cannot open dir:/copy/$1: no such"*) return 1 ;;
+  esac
+  echo "$output" >&2
+  fail "cannot tell whether a newer copy exists in the subdirectory $1. Correct the cause, or move that subdirectory away to discard its writes"
 }
 
 # The cluster continues in its own archive, so the copy is only read.
@@ -130,7 +152,9 @@ command_restore() {
   done
   [[ -z $image ]] || require_production
   [[ -z $from_copy ]] || has_copy || fail "docker/.env names no off-site copy; restore that file and docker/production from your backup"
-  ! is_running || fail "the cluster is running, so nothing was restored. If all its data is lost, run 'docker/compose.sh down' first"
+  # A node that keeps exiting for lack of its settings would bootstrap an empty cluster as soon as they are installed.
+  ! is_running --filter status=restarting ||
+    fail "the cluster is running, so nothing was restored. If all its data is lost, run 'docker/compose.sh down' first"
   if is_production; then prepare_production_restore "$image"; else quietly run_in -T certificates; fi
   check_other_volumes_are_empty
   for service in $(daemon_services --filter status=running); do quietly compose stop "$service"; done # their caches are too new

@@ -31,7 +31,18 @@ exchange_keys() {
   done
 }
 
+# The user's files share /tls with those of the cluster.
+check_files() {
+  local file
+  for file in files/*; do
+    [[ -f $file ]] || fail "docker/production/$file is not a regular file; put each file directly in docker/production/files"
+    [[ ! $file =~ ^files/((ca|node|region)\.(crt|key)|credentials|tercet\.conf)$ ]] ||
+      fail "the cluster uses the name of docker/production/$file itself; rename that file"
+  done
+}
+
 step_generate() { # options of `tercet init`
+  echo '*' >.gitignore # older commits do not ignore this directory
   tercet init authority a=localhost --cluster compose --no-encryption "$@" >/dev/null
   mkdir -p keys files
   exchange_keys
@@ -90,4 +101,5 @@ step_install() { # as for generated_settings
   for volume in /tls-monitor /tls-router /tls; do put /tmp/merged.conf $volume/tercet.conf; done
 }
 
+check_files
 "step_$1" "${@:2}"

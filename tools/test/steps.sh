@@ -75,6 +75,7 @@ step_lint() {
     'python3 tools/test/test_release.py --quiet'
     'python3 tools/test/test_dev.py --quiet'
     'python3 tools/package/test_version.py --quiet'
+    'python3 tools/test/test_cluster_script.py --quiet'
   )
   printf '%s\n' "${lints[@]}" | xargs -d '\n' -n 1 -P "$jobs" sh -c
 }

@@ -1,0 +1,85 @@
+"""Tests how docker/cluster.sh handles mistakes and errors, with a mock of Docker. tests/compose uses a real engine."""
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+SETTINGS = ("TERCET_MODE=production\nTERCET_PROJECT=db\nTERCET_TAG=:pinned-1\nTERCET_TOOLS_TAG=:pinned-1\n"
+            "TERCET_COPY='/mnt/a #1'\nTERCET_COPY_NUMBER=1\nTERCET_ARCHIVE_COPY=dir:/copy/1\n")
+MOCK = """#!/bin/sh
+echo "$TERCET_COPY_VOLUME $*" >>calls
+case $* in
+  images*) echo 1 ;;
+  *status=restarting*) echo "$RESTARTING" ;;
+  *dir:/etc/tercet) echo "${PROBE:-the archive has no restore point}" >&2; exit 1 ;;
+  *"stat -c"*) [ "$SAME_DISK" ] ;;
+esac
+"""
+
+
+class ClusterScript(unittest.TestCase):
+    def setUp(self):
+        self.clone = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="a clone ")))
+        shutil.copytree(ROOT / "docker", self.clone / "docker", ignore=shutil.ignore_patterns("production", ".env*"))
+        self.write("bin/docker", MOCK).chmod(0o755)
+        self.write("docker/.env", SETTINGS)
+        self.write("docker/production/credentials", "id:secret\n")
+        self.write("docker/production/targets/daemons.yml", "")
+        self.calls = self.write("calls", "")
+
+    def write(self, name, text):
+        path = self.clone / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def shell(self, command, status=0, **variables):
+        done = subprocess.run(["bash", "-c", command], cwd=self.clone, env={"PATH": f"{self.clone}/bin:{os.defpath}", **variables},
+                              stdin=subprocess.DEVNULL, capture_output=True, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return (done.stdout + done.stderr).decode()
+
+    def test_edited_settings(self):
+        for ending in ("\n", "\r\n", " \n", " # it's a comment\r\n"):
+            self.write("docker/.env", SETTINGS.replace("\n", ending))
+            self.assertEqual(self.shell("source docker/cluster/common.sh; is_production && setting TERCET_COPY"), "/mnt/a #1\n")
+
+    def test_an_unreadable_newer_copy_stops_the_restore(self):
+        self.assertIn("timed out", self.shell("docker/cluster.sh restore --from-copy", 1, PROBE="timed out"))
+        self.assertNotIn("dir:/copy/1", self.calls.read_text())
+        self.shell("docker/cluster.sh restore --from-copy", PROBE="cannot open dir:/copy/2: no such key, table or object")
+        self.assertIn("dir:/copy/1 dir:/archive", self.calls.read_text())
+
+    def test_a_restarting_node_stops_the_restore(self):
+        self.assertIn("nothing was restored", self.shell("docker/cluster.sh restore", 1, RESTARTING="storage-b"))
+        self.assertNotIn("production.sh", self.calls.read_text())
+
+    def test_a_copy_on_the_same_disk_is_reported(self):
+        self.assertIn("same file system", self.shell("docker/cluster.sh restore", SAME_DISK="yes"))
+        self.assertNotIn("same file system", self.shell("docker/cluster.sh restore --from-copy"))
+
+    def test_an_unstarted_copy_is_reported_until_setup_starts_it(self):
+        self.write("docker/.env", SETTINGS + "TERCET_ARCHIVE_COPY=\n")
+        self.write("bin/docker", MOCK + '[ "$1" != run ] || echo baseline\n')
+        self.assertIn("not being updated", self.shell("docker/cluster.sh tercet status"))
+        self.shell("docker/cluster.sh setup")
+        self.assertEqual(self.shell("docker/cluster.sh tercet status"), "")
+
+    def test_renewal_does_not_mount_the_copy(self):
+        self.shell("docker/cluster.sh certificates renew")
+        self.assertEqual({line.split()[0] for line in self.calls.read_text().splitlines() if " admin " in line}, {"copy"})
+
+    def test_files_cannot_replace_those_of_the_cluster(self):
+        script = (ROOT / "docker/etc/production.sh").read_text()
+        self.write("step.sh", "step_nothing() { :; }\n" + script.replace("cd /production\ntrap", "cd docker/production\n:"))
+        for name, status in (("s3-ca.crt", 0), ("copy-credentials", 0), ("ca.crt", 1), ("credentials", 1), ("directory/file", 1)):
+            path = self.write(f"docker/production/files/{name}", "")
+            self.shell("bash step.sh nothing", status)
+            path.unlink()
+
+
+if __name__ == "__main__":
+    unittest.main()
