@@ -19,7 +19,6 @@ TERCET_BENCH_PORT, TERCET_BENCH_DIR: as for run.py.
 import argparse
 import os
 import pathlib
-import re
 import shutil
 import signal
 import sys
@@ -38,7 +37,7 @@ KEY = {"AccessKeyId": "tercet", "SecretAccessKey": "tercet-local-secret"}
 FIRST_CONSOLE_PORT = PORT + 800
 TABLE_PAGE = "/tables/before-0"
 TABS = ("overview", "items", "indexes", "heatmap", "stream", "backups", "settings")
-PAGES = ("/", "/tables", *(f"{TABLE_PAGE}/{tab}" for tab in TABS), "/partiql", "/backups", "/nodes", "/requests", "/access")
+PAGES = ("/", "/tables", *(f"{TABLE_PAGE}/{tab}" for tab in TABS), "/partiql", "/backups", "/nodes", "/events", "/requests", "/access")
 LOADS = 3
 BROWSER_SETTLE_SECONDS = 0.5  # Chromium starts and ends processes when it leaves a page
 REPORTED_MAX_SECONDS = 5
@@ -133,7 +132,7 @@ def measure_failure(cluster: Cluster, browser: Browser) -> list[str]:
     """Kill a storage process, and print the time until the Overview reports it."""
     console = sign_in(browser, URL)
     load_ms(console, "/")
-    verdict = console.page.get_by_text(re.compile(r"The cluster has \d+ problem"))
+    verdict = console.page.locator(".verdict dl")
     require(verdict.count() == 0, "the cluster was unhealthy before the failure")
     cluster.added[0].kill()
     started = time.monotonic()

@@ -4,9 +4,10 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from conftest import KEY, SECRET, make_table, start
-from console_fixtures import refresh_identities
+from conftest import KEY, SECRET, connectable, make_table, start
+from console_fixtures import CONSOLE_PORT_OFFSET, refresh_identities
 from principals import make_user
+from waiting import wait_for
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +47,7 @@ def test_open_pages_when_the_routers_stop(doomed, browse):
 
     assert watcher.api("views/health").status == 503
     page = watcher.open("/")
-    expect(page.get_by_text("sign in with a key of the root user")).to_be_visible()
+    expect(page.get_by_text("only a key of the root user")).to_be_visible()
     watcher.check("routers-down-iam-user")
     sign_in(page, SECRET)
     expect_outage(page, "router")
@@ -55,7 +56,7 @@ def test_open_pages_when_the_routers_stop(doomed, browse):
 def test_signing_in_to_a_console_that_started_alone(doomed, browse):
     doomed.kill(*(daemon["node"] for daemon in doomed.ps()))
     doomed.one("start", "console-a")
-    doomed.wait_until_listening("console-a")
+    wait_for("the console to listen", 60, lambda: connectable(doomed.port + CONSOLE_PORT_OFFSET))
     page = browse(doomed, key=None).open("/")
     sign_in(page, "wrong")
     expect(page.get_by_text("Sign-in failed")).to_be_visible()

@@ -82,8 +82,8 @@ static struct permit decide_without_router(const struct question *q, bool is_roo
     struct tc_buf text = {0};
     tc_buf_printf(
         &text,
-        "No router can verify this key. To see the cluster's health, sign in with a key of "
-        "the root user that is in the console's --credentials-file. %s",
+        "Without a router, only a key of the root user works, and this ID and secret are not "
+        "among the console's credentials. %s",
         problem);
     const char *message = proto_arena_text(arena, tc_buf_slice(&text));
     tc_buf_deinit(&text);

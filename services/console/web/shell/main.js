@@ -8,7 +8,8 @@ import { SignIn, SignInAgain } from "./sign_in.js";
 const resumed = resource(() => resumeSession().then(() => true));
 
 // If no router can verify the earlier session, a key of the root user may still work.
-const entrance = () => m(".stack", {}, errorNotice(resumed.error, { title: "Your session could not be resumed", retry: resumed.refresh }), m(SignIn));
+const entrance = () =>
+  m(".stack", {}, !session.expired && errorNotice(resumed.error, { title: "Your session could not be resumed", retry: resumed.refresh }), m(SignIn));
 
 m.mount(document.body, {
   view() {

@@ -12,18 +12,18 @@ import { literal } from "../../lib/text.js";
 /** @typedef {{sources: number, events: ClusterEvent[]}} Timeline */
 
 const POLL_MS = 10_000;
-const RECENT_COUNT = 7;
+const RECENT_COUNT = 9;
 
 /** @type {import("../../components/table.js").Column<ClusterEvent>[]} */
 const COLUMNS = [
   { title: "Time", cell: (event) => m("span.nowrap", dateTime(event.time_ms)) },
   { title: "Kind", cell: ({ kind }) => badge("neutral", literal(sentence(kind))) },
-  { title: "Reported by", cell: ({ node }) => m("span.nowrap", literal(node)) },
+  { title: "Node", cell: ({ node }) => m("span.nowrap", literal(node)) },
   { title: "Event", cell: ({ text }) => literal(text) },
 ];
 
 /** @type {typeof COLUMNS} */
-const BRIEF_COLUMNS = [{ title: "Time", cell: (event) => m("span.nowrap.muted", ago(event.time_ms)) }, ...COLUMNS.slice(-1)];
+const BRIEF_COLUMNS = [{ title: "Time", cell: (event) => m("span.nowrap.muted", ago(event.time_ms)) }, ...COLUMNS.slice(-2)];
 
 /** @param {() => {kind?: string, count?: number}} query @returns {Resource<Timeline>} */
 export const watchEvents = (query) => resource(() => view("events", query()), { everyMs: POLL_MS });

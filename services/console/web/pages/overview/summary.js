@@ -16,7 +16,7 @@ function availabilityStat({ effect: { code }, availability }) {
   if (code === "outage") return stat({ label, value: "0%", hint: "Clients are not served", tone: "bad" });
   if (code === "partial") return stat({ label, value: "Partial", hint: "Some requests fail", tone: "bad" });
   if (availability === null) return stat({ label, value: "Unknown", hint: "Not confirmed by probes" });
-  return stat({ label, value: percent(availability, 1), hint: "Of the canaries' recent probes", tone: availability < 1 ? "warn" : undefined });
+  return stat({ label, value: percent(availability, 1), hint: "Measured by the canaries", tone: availability < 1 ? "warn" : undefined });
 }
 
 /** @param {Health} health @param {boolean} isCurrent */
@@ -36,7 +36,7 @@ export function headline(health, isCurrent) {
       value: known(s.restorePointAgeS, age),
       hint: s.restorePointAgeS === null ? "No scrubber reports one" : "Earlier writes are archived",
     }),
-    stat({ label: "Running jobs", value: known(s.jobsRunning, count), hint: known(s.jobsWaiting, (n) => `${count(n)} waiting`, "") }),
+    stat({ label: "Running jobs", value: known(s.jobsRunning, count), hint: s.jobsRunning !== null && `${count(s.jobsWaiting ?? 0)} waiting` }),
   ]);
 }
 

@@ -32,10 +32,11 @@ function listing({ requests, routers, missing }) {
   const nothing = routers === 0
     ? empty({ title: "No routers are known" }, "Start tercet-console with a --daemons-file that lists the routers.")
     : empty({ title: "No requests to show" }, "None of the slowest requests matches. Choose a longer period or clear the filters.");
+  const isAllMissing = routers > 0 && missing.length === routers;
   return m(".stack",
-    missing.length > 0 && notice({ tone: "warn", title: "The requests of some routers are missing" },
+    missing.length > 0 && notice({ tone: "warn", title: `The requests of ${isAllMissing ? "all" : "some"} routers are missing` },
       missing.map(({ router, problem }) => m("div", literal(`${router}: ${problem}`)))),
-    card({ flush: true }, m(DataTable, { label: "Slowest requests", rows: requests, columns: COLUMNS, pageSize: 25, empty: nothing })));
+    !isAllMissing && card({ flush: true }, m(DataTable, { label: "Slowest requests", rows: requests, columns: COLUMNS, pageSize: 25, empty: nothing })));
 }
 
 // This outlives the page, so that the list is the same after a look at one request.

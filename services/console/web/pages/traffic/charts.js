@@ -35,8 +35,9 @@ function availabilityChart(windows, { isUncertain, ceiling, isGlobal }) {
   }
   const target = isGlobal ? GLOBAL_OBJECTIVE : OBJECTIVE;
   const objective = values.some((value) => value !== null) ? target : null;
+  const tone = (values.at(-1) ?? 1) < target ? "bad" : "ok";
   return chart("Availability", "Of the requests that reached a router, in five-minute windows", windows, {
-    series: [{ label: "Availability", values, tone: "ok" }, { label: "Objective", values: values.map(() => objective), tone: "neutral", dashed: true }],
+    series: [{ label: "Availability", values, tone }, { label: "Objective", values: values.map(() => objective), tone: "neutral", dashed: true }],
     format: (value) => percent(value, 3),
     min: AVAILABILITY_AXIS_MIN,
     max: 1,
