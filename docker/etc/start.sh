@@ -27,8 +27,4 @@ if [ "$role" = storage ]; then
   set -- "--rpc-advertise=$container:7000" "$@"
   [ "$number" = 1 ] || set -- "--data=/data/$node" "$@"
 fi
-# While no router responds, the console checks the keys itself. Unlike the routers, it has no default key.
-if [ "$role" = console ] && ! grep -qE '^\s*credentials' $config; then
-  export TERCET_CREDENTIALS="${TERCET_CREDENTIALS-tercet:tercet-local-secret}"
-fi
 exec "tercet-$role" --config=$config "--node=$node" "--zone=$zone" "$@"
