@@ -59,5 +59,7 @@ uint64_t events_id(const struct events *h);
 /* Copy the events that were added after `sequence`, oldest first, with the history's id and current
  * sequence. The arena must have no limit. */
 Tercet__Pb__EventBatch *events_after(struct events *h, uint64_t sequence, struct tc_arena *arena);
+/* Return the greatest sequence up to which `batch`, oldest first, has all events of the history. */
+uint64_t events_covered_by(struct events *h, const Tercet__Pb__EventBatch *batch);
 
 #endif

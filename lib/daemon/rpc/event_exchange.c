@@ -1,6 +1,8 @@
 #include "daemon/rpc/event_exchange.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
+#include "base/prng.h"
 #include "daemon/discovery.h"
 #include "env/posix/posix.h"
 #include "proto/arena.h"
@@ -12,6 +14,7 @@
 
 enum {
     PEERS_MAX = 256,
+    DELAY_ROUNDS_MAX = 16,
 };
 
 struct peer {
@@ -19,6 +22,11 @@ struct peer {
     char address[RPC_NAME_BYTES_MAX];
     uint64_t history_id, received; /* the position in its history */
     uint64_t sent, sending;        /* sequences of this daemon's history */
+    uint32_t backoff_rounds;       /* doubles with each failed call; 0 after a response */
+    uint32_t wait_rounds;          /* until the next call */
+    uint32_t refill_rounds; /* until a restarted peer is sent the events after refill_sequence */
+    uint64_t refill_sequence;
+    struct tc_prng prng;
     bool is_listed;
     bool is_polled;
     bool lacks_history; /* an older release, which sends its whole report instead */
@@ -31,7 +39,8 @@ struct event_exchange {
     size_t entry_count;
     struct peer *peers;
     size_t peer_count, turn;
-    sem_t completed; /* a peer belongs to its call until this is posted */
+    struct tc_prng prng; /* seeds those of the peers */
+    sem_t completed;     /* a peer belongs to its call until this is posted */
 };
 
 /* These options connect all kinds of daemon, and only where connections exist anyway. */
@@ -55,6 +64,7 @@ struct event_exchange *event_exchange_new(struct events *events, struct rpc *rpc
     struct event_exchange *x = tc_calloc(1, sizeof *x);
     x->events = events;
     x->rpc = rpc;
+    x->prng = tc_prng(events_id(events));
     (void)sem_init(&x->completed, 0, 0);
     for (size_t g = 0; g < options->group_count; g++) {
         const struct daemon_option_table *t = &options->groups[g].table;
@@ -85,7 +95,8 @@ static void list_peer(struct event_exchange *x, const char *address) {
         return;
     if (at == x->peer_count) {
         TC_GROW(x->peers, x->peer_count);
-        x->peers[x->peer_count++] = (struct peer){.exchange = x};
+        x->peers[x->peer_count++] =
+            (struct peer){.exchange = x, .prng = tc_prng(tc_prng_u64(&x->prng))};
         snprintf(x->peers[at].address, sizeof x->peers[at].address, "%s", address);
     }
     x->peers[at].is_listed = true;
@@ -118,9 +129,14 @@ void event_exchange_refresh(struct event_exchange *x) {
 /* ---- the client */
 
 static void receive(struct peer *p, const Tercet__Pb__EventBatch *batch) {
-    const bool lacks_earlier_events = p->sent > 0 && batch->history_id != p->history_id;
     events_merge(p->exchange->events, EVENTS_ALL_KINDS, batch, posix_wall_ms());
-    p->sent = lacks_earlier_events ? 0 : p->sending;
+    if (p->sent > 0 && batch->history_id != p->history_id) {
+        const uint64_t covered = events_covered_by(p->exchange->events, batch);
+        p->refill_sequence = covered;
+        p->refill_rounds =
+            covered < p->sent ? 1 + (uint32_t)tc_prng_below(&p->prng, DELAY_ROUNDS_MAX) : 0;
+    }
+    p->sent = p->sending;
     p->history_id = batch->history_id;
     p->received = batch->sequence;
 }
@@ -134,6 +150,9 @@ static void on_reply(void *user, const struct rpc_reply *r) {
             : NULL;
     p->lacks_history = reply ? reply->events == NULL : r->err == TC_EUNSUPPORTED;
     p->is_polled = reply == NULL && !p->lacks_history;
+    p->backoff_rounds =
+        p->is_polled ? (uint32_t)min_u64(2 * (uint64_t)p->backoff_rounds + 1, DELAY_ROUNDS_MAX) : 0;
+    p->wait_rounds = p->is_polled ? (uint32_t)tc_prng_below(&p->prng, p->backoff_rounds) : 0;
     if (reply && reply->events)
         receive(p, reply->events);
     tc_arena_deinit(&arena);
@@ -143,8 +162,9 @@ static void on_reply(void *user, const struct rpc_reply *r) {
 static tc_err call_peer(struct event_exchange *x, struct peer *p, uint32_t deadline_ms) {
     struct tc_arena arena = {0};
     Tercet__Pb__HealthRequest request = TERCET__PB__HEALTH_REQUEST__INIT;
-    request.events = events_after(x->events, p->sent, &arena);
-    p->sending = request.events->sequence;
+    const bool is_probe = p->backoff_rounds > 0 || p->lacks_history;
+    request.events = events_after(x->events, is_probe ? UINT64_MAX : p->sent, &arena);
+    p->sending = is_probe ? p->sent : request.events->sequence;
     request.events->history_id = p->history_id;
     request.events->sequence = p->received;
     const tc_err err = rpc_unary(x->rpc, p->address, RPC_DAEMON_HEALTH,
@@ -158,12 +178,22 @@ void event_exchange_run(struct event_exchange *x, uint32_t deadline_ms) {
     size_t calls = 0;
     for (size_t i = 0; i < x->peer_count; i++) {
         struct peer *p = &x->peers[i];
-        if (p->is_polled || (p->sent < sequence && !p->lacks_history) ||
-            !rpc_unary_connected(x->rpc, p->address))
+        if (p->refill_rounds > 0 && --p->refill_rounds == 0)
+            p->sent = p->refill_sequence;
+        if (p->wait_rounds > 0)
+            p->wait_rounds--;
+        else if (p->is_polled || (p->sent < sequence && !p->lacks_history) ||
+                 !rpc_unary_connected(x->rpc, p->address))
             calls += call_peer(x, p, deadline_ms) == TC_OK;
     }
     while (calls > 0)
         calls -= sem_wait(&x->completed) == 0;
+}
+
+void event_exchange_flush(struct event_exchange *x, uint32_t deadline_ms) {
+    for (size_t i = 0; i < x->peer_count; i++)
+        x->peers[i].backoff_rounds = x->peers[i].wait_rounds = 0;
+    event_exchange_run(x, deadline_ms);
 }
 
 /* ---- the server */

@@ -5,6 +5,10 @@
  * calls a peer when it has events for it or has lost the connection, and otherwise polls the peers
  * in turn. The calls use the health method (proto/health.proto).
  *
+ * Thousands of daemons may share a peer. After a failed call, each backs off for a random time and
+ * sends no events until the peer responds. A peer that has restarted is sent earlier events only if
+ * it lacks some, and after a random delay.
+ *
  * One thread at a time may use an exchange. */
 #ifndef TC_DAEMON_RPC_EVENT_EXCHANGE_H
 #define TC_DAEMON_RPC_EVENT_EXCHANGE_H
@@ -23,6 +27,8 @@ void event_exchange_free(struct event_exchange *x);
 void event_exchange_refresh(struct event_exchange *x);
 /* Call the peers that are due, concurrently. Blocks for at most `deadline_ms`. */
 void event_exchange_run(struct event_exchange *x, uint32_t deadline_ms);
+/* Run once more before the daemon stops, without backing off. */
+void event_exchange_flush(struct event_exchange *x, uint32_t deadline_ms);
 
 /* Respond to a peer or a reader. Does not block. */
 void event_exchange_serve(struct events *events, struct rpc_call *call,

@@ -179,7 +179,7 @@ void daemon_health_close(struct daemon_health *h) {
     h->task = NULL;
     events_record(h->events, EVENT_RESTART, h->daemon->node, "The daemon stopped%s.",
                   h->daemon->stop_signaled ? "" : " because of an error");
-    event_exchange_run(h->exchange, EXCHANGE_DEADLINE_MS);
+    event_exchange_flush(h->exchange, EXCHANGE_DEADLINE_MS);
 }
 
 void daemon_health_deinit(struct daemon_health *h) {
