@@ -13,6 +13,7 @@
 #define ROOMY_MAX      0.5 /* saturation of an instance that could take over load */
 #define BALANCED_MIN   0.7 /* mean saturation above which balancing gains little */
 #define HOT_SHARE_MIN  0.7 /* of a store's work */
+#define HOT_CPUS_MIN   0.1 /* a store that gets fewer on a full machine is starved, not hot */
 
 /* The other services work through their queues as fast as they can, or do not share their work. */
 static const unsigned scalable = DAEMON_BIT(DAEMON_STORAGE) | DAEMON_BIT(DAEMON_ROUTER) |
@@ -113,7 +114,7 @@ static bool is_imbalanced(const struct status *s, const char *role) {
 static enum load_limit limit_of(const struct status *s, const struct status_daemon *d) {
     if (waits_for_disk(d))
         return LOAD_DISK;
-    if (has_hot_partition(d))
+    if (has_hot_partition(d) && (has_spare_cpu(d) || measure(d).running >= HOT_CPUS_MIN))
         return LOAD_PARTITION;
     if (is_imbalanced(s, d->role))
         return LOAD_IMBALANCE;
