@@ -15,8 +15,8 @@ static void load(struct event_file *f) {
     if (err == TC_OK)
         batch =
             proto_arena_unpack(&arena, &tercet__pb__event_batch__descriptor, tc_buf_slice(&packed));
-    if (batch)
-        events_merge(f->events, EVENTS_ALL_KINDS, batch, posix_wall_ms());
+    if (batch) /* any time is accepted, because the clock may not have been set yet */
+        events_merge(f->events, EVENTS_ALL_KINDS, batch, /* now_ms= */ INT64_MAX);
     else if (err != TC_ENOTFOUND)
         DAEMON_WARN(f->log,
                     "cannot read the saved events, will copy them from other daemons: err=%s",
