@@ -17,6 +17,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define DIRECTORY "tercet-support/"
@@ -174,6 +175,12 @@ static void collect(struct bundle *b) {
     tarball_end(&b->tarball);
 }
 
+/* A file that already exists may be readable by others. Devices and pipes keep their mode. */
+static bool make_private(int fd) {
+    struct stat st;
+    return fstat(fd, &st) == 0 && (!S_ISREG(st.st_mode) || fchmod(fd, 0600) == 0);
+}
+
 /* On failure, errno has the reason. */
 static bool write_file(const char *path, struct tc_slice bytes) {
     const int fd =
@@ -181,7 +188,8 @@ static bool write_file(const char *path, struct tc_slice bytes) {
     FILE *f = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (f == NULL)
         return false;
-    const bool is_written = fwrite(bytes.data, 1, bytes.len, f) == bytes.len;
+    const bool is_written =
+        (path == NULL || make_private(fd)) && fwrite(bytes.data, 1, bytes.len, f) == bytes.len;
     return fclose(f) == 0 && is_written;
 }
 

@@ -4,9 +4,10 @@
 #include "proto/arena.h"
 
 static const char *const public_labels[] = {
-    "action", "backup",      "check",  "commit", "depth",   "endpoint", "gid",     "index",  "kind",
-    "le",     "leader_zone", "node",   "op",     "outcome", "peer",     "reason",  "result", "role",
-    "router", "service",     "source", "status", "table",   "trigger",  "version", "view",   "zone",
+    "action",  "address", "backup", "check",   "commit",      "depth",  "endpoint",
+    "gid",     "index",   "kind",   "le",      "leader_zone", "node",   "op",
+    "outcome", "peer",    "reason", "result",  "role",        "router", "service",
+    "source",  "status",  "table",  "trigger", "version",     "view",   "zone",
 };
 
 /* ---- health reports */
@@ -53,7 +54,7 @@ static Tercet__Pb__HealthReply *filter_report(const Tercet__Pb__HealthReply *r) 
     kept.zone = r->zone;
     kept.version = r->version;
     kept.ready = r->ready;
-    kept.why_not_ready = r->why_not_ready;
+    kept.why_not_ready = withhold(r->why_not_ready);
     kept.pending_options = r->pending_options;
     kept.usage = r->usage;
     kept.config_problem = withhold(r->config_problem);

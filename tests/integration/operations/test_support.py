@@ -88,6 +88,8 @@ def test_the_bundle_has_no_items_keys_or_secrets(cluster, config, tmp_path):
     assert "typo" in reported_by("status")
     wait_for("a hot key", 60, is_hot)
     path = tmp_path / "bundle.tar.gz"
+    path.touch()
+    path.chmod(0o644)
     cluster.tercet("support-bundle", path)
     config.write_text(valid)
     assert not leaks(gzip.decompress(path.read_bytes()), {**PLANTED, "default": SECRET, "unlisted option": "planted-name"})
