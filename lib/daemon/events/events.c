@@ -176,14 +176,12 @@ Tercet__Pb__EventBatch *events_after(struct events *h, uint64_t sequence, struct
 }
 
 uint64_t events_covered_by(struct events *h, const Tercet__Pb__EventBatch *batch) {
-    if (batch->n_events == 0)
-        return 0;
     pthread_mutex_lock(&h->lock);
     uint64_t covered = h->sequence;
     for (const struct list *l = h->lists; l < h->lists + EVENT_KIND_COUNT; l++)
         for (const struct entry *e = l->at; e < l->at + l->count; e++)
-            if (!bsearch((const void *)&e->event, (const void *)batch->events, batch->n_events,
-                         sizeof(void *), by_time))
+            if (!tc_search((const void *)&e->event, (const void *)batch->events, batch->n_events,
+                           sizeof(void *), by_time))
                 covered = min_u64(covered, e->sequence - 1);
     pthread_mutex_unlock(&h->lock);
     return covered;
