@@ -9,7 +9,7 @@
 #include "proto/methods.h"
 #include "rpc/unary.h"
 
-#include <semaphore.h>
+#include <pthread.h>
 #include <stdio.h>
 
 enum {
@@ -40,7 +40,9 @@ struct event_exchange {
     struct peer *peers;
     size_t peer_count, turn;
     struct tc_prng prng; /* seeds those of the peers */
-    sem_t completed;     /* a peer belongs to its call until this is posted */
+    pthread_mutex_t lock;
+    pthread_cond_t progress;
+    size_t completed; /* under `lock`; a peer belongs to its call until that is counted here */
 };
 
 /* These options connect all kinds of daemon, and only where connections exist anyway. */
@@ -65,7 +67,8 @@ struct event_exchange *event_exchange_new(struct events *events, struct rpc *rpc
     x->events = events;
     x->rpc = rpc;
     x->prng = tc_prng(events_id(events));
-    (void)sem_init(&x->completed, 0, 0);
+    pthread_mutex_init(&x->lock, NULL);
+    pthread_cond_init(&x->progress, NULL);
     for (size_t g = 0; g < options->group_count; g++) {
         const struct daemon_option_table *t = &options->groups[g].table;
         for (const struct daemon_option *row = t->rows; row && row < t->rows + t->count; row++)
@@ -79,7 +82,8 @@ struct event_exchange *event_exchange_new(struct events *events, struct rpc *rpc
 void event_exchange_free(struct event_exchange *x) {
     if (x == NULL)
         return;
-    (void)sem_destroy(&x->completed);
+    pthread_cond_destroy(&x->progress);
+    pthread_mutex_destroy(&x->lock);
     free((void *)x->entries);
     free(x->peers);
     free(x);
@@ -141,6 +145,21 @@ static void receive(struct peer *p, const Tercet__Pb__EventBatch *batch) {
     p->received = batch->sequence;
 }
 
+static void complete_call(struct event_exchange *x) {
+    pthread_mutex_lock(&x->lock);
+    x->completed++;
+    pthread_cond_signal(&x->progress);
+    pthread_mutex_unlock(&x->lock);
+}
+
+static void wait_for_calls(struct event_exchange *x, size_t count) {
+    pthread_mutex_lock(&x->lock);
+    while (x->completed < count)
+        pthread_cond_wait(&x->progress, &x->lock);
+    x->completed = 0;
+    pthread_mutex_unlock(&x->lock);
+}
+
 static void on_reply(void *user, const struct rpc_reply *r) {
     struct peer *p = user;
     struct tc_arena arena = {0};
@@ -156,7 +175,7 @@ static void on_reply(void *user, const struct rpc_reply *r) {
     if (reply && reply->events)
         receive(p, reply->events);
     tc_arena_deinit(&arena);
-    (void)sem_post(&p->exchange->completed);
+    complete_call(p->exchange);
 }
 
 static tc_err call_peer(struct event_exchange *x, struct peer *p, uint32_t deadline_ms) {
@@ -186,8 +205,7 @@ void event_exchange_run(struct event_exchange *x, uint32_t deadline_ms) {
                  !rpc_unary_connected(x->rpc, p->address))
             calls += call_peer(x, p, deadline_ms) == TC_OK;
     }
-    while (calls > 0)
-        calls -= sem_wait(&x->completed) == 0;
+    wait_for_calls(x, calls);
 }
 
 void event_exchange_flush(struct event_exchange *x, uint32_t deadline_ms) {

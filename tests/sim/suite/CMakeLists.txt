@@ -97,7 +97,7 @@ set(suite_wraps pthread_create pthread_join pthread_self pthread_setname_np pthr
     curl_multi_perform curl_multi_info_read curl_multi_poll curl_multi_wakeup
     curl_easy_reset curl_easy_perform curl_easy_getinfo curl_easy_header curl_easy_cleanup posix_cpu_wait_ns
     store__overload_admits store_end_round quota_share_init transfer_place_dir sched_setscheduler
-    store_open rootkey_open rootkey_reopen syscall catalog_write objstore_dir_open s3__exchange)
+    store_open rootkey_open rootkey_reopen syscall catalog_write objstore_dir_open s3__exchange cpu_sample_new)
 # For flips/inject.c.
 list(APPEND suite_wraps tc_checksum_list_add tc_checksum_set_reporter proto_checksum_append
     protobuf_c_message_unpack store__decide store__group_propose entry_write_encode stream__batch_add

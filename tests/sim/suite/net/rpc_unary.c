@@ -182,6 +182,11 @@ tc_err rpc_unary(struct rpc *rpc, const char *target, const char *method, struct
     return TC_OK;
 }
 
+bool rpc_unary_connected(struct rpc *rpc, const char *target) {
+    return wire_listener(suite_current, target) != NULL &&
+           suite_net_open(suite_current, rpc->proc->id, wire_proc_of(target));
+}
+
 struct waiting {
     bool done;
     tc_err err;

@@ -16,6 +16,7 @@ pid_t __wrap_gettid(void);
 int __wrap_sched_setscheduler(pid_t pid, int policy, const struct sched_param *param);
 long __wrap_syscall(long number, ...);
 uint64_t __wrap_posix_cpu_wait_ns(int tid);
+struct cpu_sample *__wrap_cpu_sample_new(void);
 
 void suite_cpu_charge(uint64_t ns) {
     struct suite_fiber *f = suite_fiber_self();
@@ -44,6 +45,11 @@ pid_t __wrap_gettid(void) {
 
 uint64_t __wrap_posix_cpu_wait_ns(int tid) {
     return suite_fiber_starved_ns(suite_proc_self(), tid);
+}
+
+/* The times of the real process would make a run unrepeatable, so daemons report no CPU usage. */
+struct cpu_sample *__wrap_cpu_sample_new(void) {
+    return NULL;
 }
 
 /* A simulated daemon must not change the scheduling policy of the real process. Under SCHED_IDLE,
