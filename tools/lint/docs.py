@@ -35,6 +35,11 @@ def variants(path: str) -> list[str]:
     return [v for part in found[1].split(",") for v in variants(path[:found.start()] + part + path[found.end():])]
 
 
+def is_generated(path: str) -> bool:
+    """Pages may name the files that a command creates in the clone."""
+    return subprocess.run(["git", "check-ignore", "--quiet", f"{path}/"], cwd=ROOT, check=False).returncode == 0
+
+
 def exists(path: str, base: pathlib.Path) -> bool:
     return any(True for _ in base.glob(path.rstrip("/"))) if re.search(r"[*?\[]", path) else (base / path).exists()
 
@@ -73,7 +78,7 @@ def page_findings(name: str) -> list[str]:
         for path in QUOTED.findall(line):
             path = path.rstrip(".,:;")
             if path.split("/")[0] in TOPS and "/" in path and not re.search(r"[<>$A-Z]{3,}|\.\.\.|=", path):
-                out += [f"{name}:{number}: path: {p} does not exist" for p in variants(path) if not exists(p, ROOT)]
+                out += [f"{name}:{number}: path: {p} does not exist" for p in variants(path) if not exists(p, ROOT) and not is_generated(p)]
         for word in DIARY.finditer(line):
             if not any(release in word[0] for release in RELEASES):
                 out.append(f"{name}:{number}: diary: \"{word[0]}\" describes a past run; describe the current state instead")

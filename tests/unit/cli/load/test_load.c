@@ -122,7 +122,7 @@ static void test_advice(void **state) {
 
 static bool is_action_the_advice(const char *alert, double running) {
     const struct status_finding problem = {
-        .is_problem = true, .advice = {alert, "Investigate.", "page.md"}, .text = "a problem"};
+        .is_problem = true, .advice = {alert, "Investigate.", "README.md"}, .text = "a problem"};
     struct status s = {0};
     add_daemon(&s, &(struct daemon_case){"storage", "store", running, .idle = 4});
     const char *action = status_advise(&s, &problem).action;
