@@ -16,6 +16,7 @@ enum {
     CREATE_PAUSE_MS = 30000,
     SETTLE_MS = 15000, /* a router keeps retrying a request for 10 s */
     WATCH_MS = 300000,
+    RECONNECT_MS = 10000,
     ARENA_BYTES_MAX = 1 << 20,
 };
 
@@ -156,10 +157,19 @@ static void write_counter(struct probe *p) {
     }
 }
 
+/* A router would count a request that it cannot serve yet as a failure of the canary's table. */
+static bool waits_for_router(struct probe *p) {
+    if (p->startup_end_ns == 0 || !request_finds_unready(p))
+        return false;
+    DAEMON_INFO(p->config.log, "waiting for the cluster: router=%s outcome=unready",
+                p->config.router);
+    return true;
+}
+
 static void probe_once(struct probe *p) {
     uint64_t value = 0;
     if (!p->known) {
-        if (!read_counter(p, &value))
+        if (waits_for_router(p) || !read_counter(p, &value))
             return;
         p->acked = value;
         p->tried = value > p->tried ? value : p->tried; /* an earlier write may still arrive */
@@ -186,6 +196,11 @@ static void probe_if_due(struct probe *p, uint64_t now_ns) {
     p->weight = pace_begin(&p->pace, interval, now_ns < p->watched_until_ns);
     if (p->weight == 0)
         return;
+    /* An open connection outlives an expired certificate, a lost DNS name and a closed port. */
+    if (p->config.is_balancer && now_ns >= p->reconnect_ns) {
+        request_close(p);
+        p->reconnect_ns = now_ns + RECONNECT_MS * UINT64_C(1000000);
+    }
     uint64_t before = problem_count(p);
     probe_once(p);
     const bool ok = p->startup_end_ns == 0 && p->known && problem_count(p) == before;

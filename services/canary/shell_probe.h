@@ -73,6 +73,7 @@ struct probe {
     uint64_t settled_ns;
     uint64_t create_after_ns; /* until this time, a missing table is still being created */
     uint64_t startup_end_ns;  /* 0 once failures count */
+    uint64_t reconnect_ns;    /* when the connection to a load balancer is replaced */
     _Atomic enum probe_health health;
     struct daemon_metric *requests_total, *request_seconds; /* of routers or of load balancers */
     char row[96];                                           /* in the availability statistics */

@@ -33,6 +33,20 @@ void request_close(struct probe *p) {
     client_connection_close(&p->connection);
 }
 
+bool request_finds_unready(struct probe *p) {
+    char url[sizeof p->url + sizeof "readyz"];
+    snprintf(url, sizeof url, "%sreadyz", p->url);
+    struct http_exchange check = {.request = {.method = "GET",
+                                              .url = url,
+                                              .response = &p->answer,
+                                              .response_bytes_max = REQUEST_ANSWER_BYTES_MAX,
+                                              .timeout_ms = p->config.options->timeout_ms,
+                                              .trust.ca_file = p->connection.target.ca}};
+    const bool is_unready = http_exchange_run(&check)->status == 503;
+    http_exchange_close(&check);
+    return is_unready;
+}
+
 /* Copy text for use in a log line and in JSON, keeping only printable ASCII other than quotes
  * and backslashes. */
 static void set_text(struct request_result *r, struct tc_slice text) {

@@ -17,7 +17,10 @@ struct request_result {
 };
 
 void request_open(struct probe *p);
+/* The next request opens a new connection, without resuming the TLS session. */
 void request_close(struct probe *p);
+/* Return true if the address reports at /readyz that it cannot serve requests. */
+bool request_finds_unready(struct probe *p);
 /* Send p->body, and store the response body in p->answer. `operation` must be a string literal. */
 struct request_result request_send(struct probe *p, const char *operation);
 /* Read the counter (Item.n.N) from the GetItem response in `p->answer`. The value is 0 if the

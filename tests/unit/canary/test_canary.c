@@ -33,6 +33,7 @@ struct fake {
     bool has_table;
     unsigned long long counter;
     int creates, gets, puts, misses, unsigned_count;
+    int checks, early_count; /* of /readyz, which fails twice, and of requests before it succeeds */
 };
 
 struct upload {
@@ -92,7 +93,7 @@ static enum MHD_Result handle(void *user, struct MHD_Connection *c, const char *
                               size_t *data_bytes, void **state) {
     struct fake *f = user;
     struct upload *u = *state;
-    (void)url, (void)method, (void)version;
+    (void)method, (void)version;
     if (u == NULL) {
         *state = calloc(1, sizeof *u);
         return MHD_YES;
@@ -109,6 +110,12 @@ static enum MHD_Result handle(void *user, struct MHD_Connection *c, const char *
     char text[256];
     unsigned status = 0;
     pthread_mutex_lock(&f->lock);
+    if (strcmp(url, "/readyz") == 0) {
+        status = ++f->checks > 2 ? 200 : 503;
+        pthread_mutex_unlock(&f->lock);
+        return respond(c, status, "");
+    }
+    f->early_count += f->checks <= 2;
     f->unsigned_count += auth == NULL || strncmp(auth, "AWS4-HMAC-SHA256 ", 17) != 0;
     const char *answer = serve(f, target ? target : "", u->text, &status, text, sizeof text);
     pthread_cond_broadcast(&f->changed);
@@ -200,6 +207,7 @@ static void test_honest(void **state) {
     wait_for(&x, &x.fake.puts, 12);
     struct probe_state s = fixture_stop(&x);
     assert_int_equal(x.fake.creates, 1);
+    assert_int_equal(x.fake.early_count, 0);
     assert_int_equal(x.fake.unsigned_count, 0);
     assert_int_equal(s.failed_count, 0);
     assert_int_equal(s.inconsistent_count, 0);
