@@ -251,12 +251,21 @@ static struct status__verdict check_failures(struct status *s) {
     return NO_VERDICT;
 }
 
+/* The daemon works although it does not respond here, or another instance does its work. */
+static bool is_harmless(const struct status *s, const struct status_finding *f) {
+    if (f->daemon == NULL)
+        return false;
+    if (status__has_alert(f, "TercetDaemonNotReady"))
+        return status_count(s, f->daemon->role, NULL).ready > 0;
+    return f->daemon->report == NULL && !status__is_lost(f->daemon);
+}
+
 static struct status__verdict describe_service(struct status *s) {
     struct status__verdict v = verdict(STATUS_SERVED, NULL, "All tables are served.");
     struct status__names limits = {0}, routers = {0};
     for (size_t i = 0; i < sizeof limitations / sizeof limitations[0]; i++) {
         const struct status_finding *f = find_evidence(s, &limitations[i]);
-        if (f == NULL || (f->daemon && !f->daemon->report && !status__is_lost(f->daemon)))
+        if (f == NULL || is_harmless(s, f))
             continue;
         status__names_add(&limits, tc_slice_str(limitations[i].text));
         v.evidence = v.evidence ? v.evidence : f;

@@ -114,15 +114,22 @@ static void check_probes(struct status *s, const struct status_daemon *d) {
                   FAILING_REQUESTS},
         balanced = {"TercetLoadBalancerFails",
                     "Check that the load balancer runs and reaches the routers.", FAILING_REQUESTS};
-    const struct status__probes routers = status__probes(d, STATUS__ROUTER_PROBES, ""),
-                                balancer = status__probes(d, STATUS__BALANCER_PROBES, "");
+    const struct status__probes routers = status__probes(d, STATUS__ROUTER_PROBES, "");
     const char *text = d->report->metrics;
-    struct sample one;
+    struct status__names checked = {0};
     check_rate(s, d, routers.failed, routers.failed + routers.ok, 0.05,
                "probes of the routers failed", &direct);
-    if (routers.ok > 0 && samples_next(&text, STATUS__BALANCER_PROBES, &one))
+    for (struct sample one; routers.ok > 0 && samples_next(&text, STATUS__BALANCER_PROBES, &one);) {
+        const char *label = describe(s, one, "address=\"{address}\"");
+        const size_t count = checked.count;
+        status__names_add(&checked, tc_slice_str(label));
+        if (checked.count == count) /* an address has a sample for each outcome */
+            continue;
+        const struct status__probes balancer = status__probes(d, STATUS__BALANCER_PROBES, label);
         check_rate(s, d, balancer.failed, balancer.failed + balancer.ok, 0.05,
                    describe(s, one, "probes of the load balancer {address} failed"), &balanced);
+    }
+    (void)status__names_finish(s, &checked);
 }
 
 static void check_replication_latency(struct status *s, const struct status_daemon *d) {

@@ -215,6 +215,14 @@ static void a_chain_of_symptoms_ends_at_its_cause(void **state) {
     EXPECT(STATUS_PARTIAL, "*some writes are rejected.", "archiver-a, *");
 }
 
+static void one_ready_archiver_is_enough(void **state) {
+    (void)state;
+    status.daemons[DAEMON_ARCHIVER].report->ready = false;
+    EXPECT(STATUS_SERVED, "All tables are served.", "archiver-a is not ready*");
+    silence("archiver-[bc]", STATUS_STOPPED);
+    EXPECT(STATUS_DEGRADED, "*not backed up.", "archiver-a is not ready*", "archiver-b and *");
+}
+
 static void the_balancer_is_blamed_only_if_routers_work(void **state) {
     (void)state;
     report("canary-*", PROBES("a", "ok") BALANCER("unreachable"));
@@ -224,6 +232,16 @@ static void the_balancer_is_blamed_only_if_routers_work(void **state) {
     silence("router-*", STATUS_STOPPED);
     report("canary-*", PROBES("a", "ok") PROBES("a", "unreachable") BALANCER("unreachable"));
     EXPECT(STATUS_OUTAGE, "Nothing is served.", "router-a, *");
+}
+
+static void the_failing_one_of_two_balancers_is_named(void **state) {
+    (void)state;
+    report(
+        "canary-*",
+        "tercet_canary_balancer_requests_total{address=\"good:443\",outcome=\"ok\"} 20\n" BALANCER(
+            "timeout") BALANCER("unreachable") PROBES("a", "ok"));
+    EXPECT(STATUS_PARTIAL, "Some requests through*", "*40 of the last 40 *balancer lb:443 failed.");
+    assert_int_equal(status_problem_count(&status), 3);
 }
 
 static void no_restart_is_advised_without_the_root_key(void **state) {
@@ -265,7 +283,9 @@ int main(void) {
         TEST(groups_may_have_vanished_with_three_nodes),
         TEST(a_full_disk_matters_while_its_node_leads),
         TEST(a_chain_of_symptoms_ends_at_its_cause),
+        TEST(one_ready_archiver_is_enough),
         TEST(the_balancer_is_blamed_only_if_routers_work),
+        TEST(the_failing_one_of_two_balancers_is_named),
         TEST(no_restart_is_advised_without_the_root_key),
         TEST(a_global_table_has_a_stricter_objective),
         TEST(commands_fit_the_deployment),
