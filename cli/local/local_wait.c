@@ -63,8 +63,10 @@ static bool poll_daemon(struct wait *w, size_t i) {
     const struct layout *l = w->layout;
     const struct layout_daemon *d = &l->daemons[i];
     char reason[PROCESS_REASON_BYTES];
-    if (local_is_left_out(l, d) || process_ready(d->admin_port, reason))
+    if (local_is_left_out(l, d) || process_ready(d->admin_port, reason)) {
+        w->progress_ms = posix_mono_ms(); /* others may have been waiting for this one */
         return true;
+    }
     const uint64_t now_ms = posix_mono_ms();
     /* A storage node first replays its log, and then counts down the groups that lack a leader. */
     if (layout_is(d, DAEMON_STORAGE) &&
@@ -74,8 +76,10 @@ static bool poll_daemon(struct wait *w, size_t i) {
     const bool runs = process_find(l, d) != 0;
     if (runs && now_ms < w->progress_ms + STALLED_MS && now_ms < w->began_ms + READY_TIMEOUT_MS)
         return false;
-    fprintf(stderr, "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n", d->node,
-            runs ? reason : "it has exited", l->data, d->node);
+    fprintf(stderr,
+            "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n"
+            "Operations that need this daemon will fail or wait until it is ready.\n",
+            d->node, runs ? reason : "it has exited", l->data, d->node);
     return true;
 }
 
