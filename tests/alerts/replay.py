@@ -21,6 +21,8 @@ RULES = pathlib.Path(__file__).resolve().parents[2] / "docs/alerts/tercet.rules.
 USED = set(re.findall(r"\b(?:tercet|process)_\w+", RULES.read_text()))
 AGE = re.compile(r"_(age|late|leaderless|stalled|overdue|moment)_seconds\{")
 COUNTER = re.compile(r"_(total|count|bucket)\{")
+FAILURES = re.compile(r'tercet_router_failed_total|tercet_canary_\w*requests_total(?!.*outcome="ok")')
+WATCHES_MAX = 8
 Snapshot = dict[str, float]
 
 
@@ -78,11 +80,21 @@ class Recording:
         with concurrent.futures.ThreadPoolExecutor(len(self.daemons)) as pool:
             return {series: value for one in pool.map(scrape, self.daemons) for series, value in one.items()}
 
-    def hold(self, minutes: int, watch_s: float = 4) -> None:
+    def watch(self, seconds: float, healthy: bool) -> tuple[Snapshot, Snapshot, float]:
+        """Return two scrapes of a steady state and the time between them. One late scrape or probe must not be stretched to minutes."""
+        for _ in range(WATCHES_MAX):
+            began, first = time.monotonic(), self.scrape()
+            time.sleep(seconds)
+            took_s, last = time.monotonic() - began, self.scrape()
+            unsteady = [s for s in last if s.startswith("up{") and (last[s] != first[s] or (healthy and not last[s]))]
+            unsteady += [s for s in last if healthy and FAILURES.match(s) and last[s] > first.get(s, 0)]
+            if not unsteady:
+                return first, last, took_s
+        raise RuntimeError(f"the cluster does not settle: {unsteady}")
+
+    def hold(self, minutes: int, watch_s: float = 4, healthy: bool = False) -> None:
         """Watch the cluster, and record that it stays as it is: counters keep their rates, and ages that were not reset keep growing."""
-        began, first = time.monotonic(), self.scrape()
-        time.sleep(watch_s)
-        took_s, last = time.monotonic() - began, self.scrape()
+        first, last, took_s = self.watch(watch_s, healthy)
         added: list[Snapshot] = [{} for _ in range(minutes)]
         for series, value in last.items():
             rise, per_minute = max(value - first.get(series, 0), 0), 0.0

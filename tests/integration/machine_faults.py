@@ -160,7 +160,7 @@ class Site:
     def record_health(self, minutes):
         wait_for("clients are served", 90, lambda: self.served() == EVERYTHING, interval=1)
         self.wait_until_healthy()
-        self.recording.hold(minutes)
+        self.recording.hold(minutes, healthy=True)
 
     def expect(self, effect, cause, action, served, observer=None):
         """Check the first three lines against shell patterns, both before and after the client's requests have added symptoms."""
@@ -182,12 +182,16 @@ class Site:
         assert set(alerts) <= self.alerts()
 
     def let_expire(self, *names):
-        """Install copies of these certificates that are valid for 15 more seconds."""
+        """Install copies of these certificates that are valid for 15 more seconds, and wait until they expire.
+
+        This skips their last day, on which TercetCertificateFault would have paged. Failing requests outrank it.
+        """
         end = time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + 15))
         for m in self.machines:
             for name in names:
                 reissue(DEPLOY / m.ip / name, m.root / "etc/tercet" / name, end)
         self.reload()
+        let_time_pass(15, "the certificates must expire")
 
 
 def kill(role, *machines):
@@ -295,9 +299,10 @@ def expired_https_certificate(site):
     site.let_expire("https.crt")
     site.expect("Clients cannot open new connections.", "router-a, router-b and router-c: the HTTPS certificate has expired.",
                 "Run `tercet certificates renew*/certificates.md", NOTHING)
+    site.expect_alerts("TercetLoadBalancerFails")
     site.start()
     site.reload()
-    return ["TercetCertificateFault"]
+    return ["TercetRequestsFail"]
 
 
 def all_certificates_expired(site):
@@ -305,7 +310,7 @@ def all_certificates_expired(site):
     site.expect("It is unknown *", "The certificate * has expired on this machine.", "Run `tercet certificates renew*/certificates.md", NOTHING)
     site.start()
     site.reload()
-    return ["TercetCertificateFault"]
+    return ["TercetRequestsFail"]
 
 
 def root_key_unavailable(site):
