@@ -10,6 +10,7 @@ import pytest
 from botocore.exceptions import ClientError
 from commands import ROOT, attempt, run, wait_for
 from compose_cluster import PORT, Cluster, make_clone, metric
+
 from manual import blocks
 
 
