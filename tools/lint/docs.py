@@ -37,7 +37,7 @@ def variants(path: str) -> list[str]:
 
 def is_generated(path: str) -> bool:
     """Pages may name the files that a command creates in the clone."""
-    return path.startswith(("docker/.env", "docker/production")) or subprocess.run(["git", "check-ignore", "--quiet", f"{path}/"], cwd=ROOT, check=False).returncode == 0
+    return subprocess.run(["git", "check-ignore", "--quiet", f"{path}/"], cwd=ROOT, check=False).returncode == 0
 
 
 def exists(path: str, base: pathlib.Path) -> bool:
