@@ -118,13 +118,14 @@ prepare_production_restore() { # image or nothing
   for tag in "$(setting TERCET_TAG)" "$(setting TERCET_TOOLS_TAG)"; do
     [[ $(docker images -q "$project$tag") ]] || fail "this machine lacks the cluster's image; give one of the same or a newer release with --image"
   done
-  install_files
+  install_files prepare
 }
 
 # Empty nodes must find the restored one, or they would bootstrap a new cluster.
 start_restored() {
   echo "Starting the cluster."
   if has_copy; then record_copy "$(setting TERCET_COPY)" $(($(setting TERCET_COPY_NUMBER) + 1)); fi
+  if is_production; then install_files; fi
   quietly compose up -d storage-a memds-a memds-b router-a
   wait_until_ready router-a
   start_all

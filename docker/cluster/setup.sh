@@ -13,8 +13,8 @@ write_client_settings() {
 }
 
 # Uses the daemons' image, because that version has to accept the settings.
-install_files() {
-  TERCET_TOOLS_TAG=$(setting TERCET_TAG) production_step install "$(public_host):$(setting TERCET_PORT_REGION 7400)"
+install_files() { # step of production.sh, by default install
+  TERCET_TOOLS_TAG=$(setting TERCET_TAG) production_step "${1:-install}" "$(public_host):$(setting TERCET_PORT_REGION 7400)"
   write_client_settings
 }
 

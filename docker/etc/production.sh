@@ -84,8 +84,9 @@ install_certificate() { # holder, volume
   put "$issued/$1.crt" "$2/node.crt"
 }
 
-step_install() { # as for generated_settings
-  local file volume
+# Installs all that a restore needs. The daemons do not start without the settings, which are only checked.
+step_prepare() { # as for generated_settings
+  local file
   exchange_keys
   rm -f /tls/ca.key /tls/ca.srl # the authority of a development cluster
   install_certificate node /tls
@@ -97,6 +98,11 @@ step_install() { # as for generated_settings
   generated_settings "$1" >/tmp/generated.conf
   merge_settings /etc/tercet/{tercet,production}.conf /tmp/generated.conf tercet.conf >/tmp/merged.conf
   check_settings /tmp/merged.conf
+}
+
+step_install() { # as for generated_settings
+  local volume
+  step_prepare "$1"
   for volume in /tls /tls-router; do put credentials $volume/credentials; done
   for volume in /tls-monitor /tls-router /tls; do put /tmp/merged.conf $volume/tercet.conf; done
 }

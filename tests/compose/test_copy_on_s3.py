@@ -24,9 +24,9 @@ def test_restore_from_s3(site):
         load.stop()
         assert "The drill passed." in site.execute(*guide("Rehearse a restore"))
         site.down("-v")
-        for command in ("setup", "apply"):
-            site.refuses(f"docker/cluster.sh {command}", "if they were lost")
         site.refuses(guide("Restore")[0], "there is a newer copy")
+        for command in ("cluster.sh setup", "cluster.sh apply", "compose.sh run --rm -T certificates"):
+            site.refuses(f"docker/{command}", "if they were lost")
     finally:
         server.kill()
         server.wait()

@@ -12,6 +12,7 @@ SETTINGS = ("TERCET_MODE=production\nTERCET_PROJECT=db\nTERCET_TAG=:pinned-1\nTE
 MOCK = """#!/bin/sh
 echo "$TERCET_COPY_VOLUME $*" >>calls
 case $* in
+  *"${FAILING:-no command}"*) exit 1 ;;
   images*) echo 1 ;;
   *status=restarting*) echo "$RESTARTING" ;;
   *dir:/etc/tercet) echo "${PROBE:-the archive has no restore point}" >&2; exit 1 ;;
@@ -67,6 +68,13 @@ class ClusterScript(unittest.TestCase):
         self.assertIn("not being updated", self.shell("docker/cluster.sh tercet status"))
         self.shell("docker/cluster.sh setup")
         self.assertEqual(self.shell("docker/cluster.sh tercet status"), "")
+
+    def test_only_a_complete_restore_lets_the_daemons_start(self):
+        for step in ("dir:/copy/1 dir:/archive", "restore.sh"):
+            self.shell("docker/cluster.sh restore --from-copy", 1, FAILING=step)
+        self.assertNotIn("production.sh install", self.calls.read_text())
+        self.shell("docker/cluster.sh restore --from-copy")
+        self.assertIn("production.sh install", self.calls.read_text())
 
     def test_renewal_does_not_mount_the_copy(self):
         self.shell("docker/cluster.sh certificates renew")
