@@ -113,7 +113,7 @@ prepare_production_restore() { # image or nothing
   if [[ $1 ]]; then
     tag=$(pin_image "$1")
     require_current_tools "$tag"
-    record TERCET_TAG "$tag" TERCET_TOOLS_TAG "$tag" TERCET_PREVIOUS_TAG ''
+    record TERCET_TAG "$tag" TERCET_TOOLS_TAG "$tag" TERCET_PREVIOUS_TAG '' TERCET_BASELINE ''
   fi
   for tag in "$(setting TERCET_TAG)" "$(setting TERCET_TOOLS_TAG)"; do
     [[ $(docker images -q "$project$tag") ]] || fail "this machine lacks the cluster's image; give one of the same or a newer release with --image"

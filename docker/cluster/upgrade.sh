@@ -36,11 +36,11 @@ finish_rollback() {
   warn_of_manual_copy
 }
 
-# Undoes an upgrade in reverse order, so that the zone that has failed comes first.
+# Undoes an upgrade in reverse order, so that the zone that has failed comes first. Then exits.
 undo_upgrade() {
   local index stages
   echo "Rolling back:"
-  record TERCET_TAG "$(setting TERCET_PREVIOUS_TAG)"
+  record TERCET_TAG "$(setting TERCET_PREVIOUS_TAG)" TERCET_BASELINE ''
   find_stages
   for ((index = ${#stages[@]} - 1; index >= 0; index--)); do
     ! runs_recorded_image "${stages[index]}" || continue
@@ -49,6 +49,7 @@ undo_upgrade() {
     wait_for_replicas || fail_rollback
   done
   finish_rollback
+  exit 1
 }
 
 runs_recorded_image() { # services in one word
@@ -56,12 +57,12 @@ runs_recorded_image() { # services in one word
 }
 
 # The image is recorded before any service is replaced, so that `up` never undoes an interrupted upgrade.
-begin_upgrade() { # tag
+begin_upgrade() { # tag, baseline
   local level
   [[ $1 != "$(setting TERCET_TAG)" ]] || return 0
   runs_recorded_image "$(daemon_services | xargs)" || fail "an earlier upgrade or rollback is unfinished. Repeat it, or run 'docker/cluster.sh rollback'"
   level=$(format_levels | tail -n +2 | sort -n | tail -n 1)
-  record TERCET_PREVIOUS_TAG "$(setting TERCET_TAG)" TERCET_PREVIOUS_LEVEL "$level" TERCET_TAG "$1"
+  record TERCET_PREVIOUS_TAG "$(setting TERCET_TAG)" TERCET_PREVIOUS_LEVEL "$level" TERCET_TAG "$1" TERCET_BASELINE "$2"
 }
 
 command_upgrade() {
@@ -76,19 +77,25 @@ command_upgrade() {
     shift
   done
   tag=$(pin_image "$image")
-  baseline=$(tercet upgrade baseline --watch "$watch") || fail "nothing was replaced"
+  baseline=$(setting TERCET_BASELINE)
   record_instances
-  begin_upgrade "$tag"
+  if [[ $baseline && $tag == "$(setting TERCET_TAG)" ]]; then
+    echo "Resuming the upgrade, with the baseline and the --watch of its first run."
+    quietly tercet upgrade check || fail "nothing more was replaced. Repair the cluster, or run 'docker/cluster.sh rollback'"
+    quietly tercet upgrade check --baseline "$baseline" || undo_upgrade
+  else
+    baseline=$(tercet upgrade baseline --watch "$watch") || fail "nothing was replaced"
+    begin_upgrade "$tag" "$baseline"
+  fi
   echo "Upgrading one zone at a time:"
   find_stages
   for stage in "${stages[@]}"; do
     ! runs_recorded_image "$stage" || continue
     echo "  $stage"
-    if ! replace "$stage" || ! quietly tercet upgrade check --baseline "$baseline"; then
-      undo_upgrade
-      exit 1
-    fi
+    replace "$stage" || undo_upgrade
+    quietly tercet upgrade check --baseline "$baseline" || undo_upgrade
   done
+  record TERCET_BASELINE ''
   if has_current_tools "$tag"; then record TERCET_TOOLS_TAG "$tag"; fi
   start_all
   echo "The cluster runs $(recorded_version). You can roll back until 'docker/cluster.sh tercet upgrade finalize'."
@@ -105,7 +112,7 @@ command_rollback() {
     fail "cannot check whether the upgrade was finalized. If it was not, set TERCET_TAG=$tag in docker/.env and run 'docker/compose.sh up -d'"
   ((level <= $(setting TERCET_PREVIOUS_LEVEL))) || fail "the upgrade was finalized, and the previous release cannot read format level $level"
   record_instances
-  record TERCET_TAG "$tag"
+  record TERCET_TAG "$tag" TERCET_BASELINE ''
   echo "Rolling back one zone at a time:"
   replace_all || fail_rollback
   finish_rollback

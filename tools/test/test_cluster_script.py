@@ -1,6 +1,7 @@
 """Tests how docker/cluster.sh handles mistakes and errors, with a mock of Docker. tests/compose uses a real engine."""
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -17,6 +18,16 @@ case $* in
   *status=restarting*) echo "$RESTARTING" ;;
   *dir:/etc/tercet) echo "${PROBE:-the archive has no restore point}" >&2; exit 1 ;;
   *"stat -c"*) [ "$SAME_DISK" ] ;;
+esac
+"""
+UPGRADE_MOCK = """case $* in
+  "image inspect"*) echo sha256:2 ;;
+  *"upgrade baseline"*) echo "$STATE" ;;
+  *"upgrade status"*) printf '"format_level":4\\n"format_level":4\\n' ;;
+  *'service"}}') echo storage-c ;;
+  *"{{.Image}}") echo "storage-c db$(cat running)" ;;
+  *"up -d --no-deps storage-c") sed -n s/^TERCET_TAG=//p docker/.env >running; [ -z "$VICTIM" ] || kill "$VICTIM" ;;
+  *--baseline*) echo "$*" | grep -q "baseline $STATE" ;;
 esac
 """
 
@@ -75,6 +86,15 @@ class ClusterScript(unittest.TestCase):
         self.assertNotIn("production.sh install", self.calls.read_text())
         self.shell("docker/cluster.sh restore --from-copy")
         self.assertIn("production.sh install", self.calls.read_text())
+
+    def test_a_resumed_upgrade_keeps_its_baseline(self):
+        self.write("bin/docker", MOCK + UPGRADE_MOCK)
+        running = self.write("running", ":pinned-1\n")
+        for state, status, tag in (("degraded", 1, ":pinned-1\n"), ("healthy", 0, ":pinned-2\n")):
+            self.shell("VICTIM=$$ exec docker/cluster.sh upgrade new", -signal.SIGTERM, STATE="healthy")
+            self.shell("flock docker true; docker/cluster.sh upgrade new", status, STATE=state)
+            self.assertEqual(running.read_text(), tag)
+            self.assertIn("TERCET_BASELINE=\n", (self.clone / "docker/.env").read_text())
 
     def test_renewal_does_not_mount_the_copy(self):
         self.shell("docker/cluster.sh certificates renew")
