@@ -46,6 +46,12 @@ usage_error() {
 
 require_production() { is_production || fail "this is not a production cluster; run 'docker/cluster.sh setup' first"; }
 
+# Generating them again would lock out every client, and a new root key cannot read the off-site copy.
+require_secrets() {
+  ! is_production || [[ -d $production/authority && -d $production/keys && -f $production/credentials ]] ||
+    fail "docker/production is missing or incomplete, so nothing was changed; restore it from your backup"
+}
+
 # Two commands that each stop one zone would together stop the cluster. macOS has no flock.
 lock() {
   exec 9<"$docker_directory"
@@ -60,5 +66,6 @@ case ${1:-} in
   apply | upgrade | rollback | certificates) require_production && lock ;;
   *) usage_error "there is no command $1" ;;
 esac
+[[ ! $1 =~ ^(setup|restore|apply|certificates)$ ]] || require_secrets
 [[ $1 == setup || $1 == restore ]] || warn_of_unstarted_copy
 "command_$1" "${@:2}"

@@ -39,7 +39,8 @@ class ClusterScript(unittest.TestCase):
         self.write("bin/docker", MOCK).chmod(0o755)
         self.write("docker/.env", SETTINGS)
         self.write("docker/production/credentials", "id:secret\n")
-        self.write("docker/production/targets/daemons.yml", "")
+        for name in ("targets/daemons.yml", "authority/cluster.conf", "keys/root.key"):
+            self.write(f"docker/production/{name}", "")
         self.calls = self.write("calls", "")
 
     def write(self, name, text):
@@ -95,6 +96,12 @@ class ClusterScript(unittest.TestCase):
             self.shell("flock docker true; docker/cluster.sh upgrade new", status, STATE=state)
             self.assertEqual(running.read_text(), tag)
             self.assertIn("TERCET_BASELINE=\n", (self.clone / "docker/.env").read_text())
+
+    def test_missing_secrets_are_not_replaced(self):
+        shutil.rmtree(self.clone / "docker/production")
+        for command in ("setup", "apply", "restore", "certificates renew"):
+            self.assertIn("from your backup", self.shell(f"docker/cluster.sh {command}", 1))
+        self.assertEqual(self.calls.read_text(), "")
 
     def test_renewal_does_not_mount_the_copy(self):
         self.shell("docker/cluster.sh certificates renew")
