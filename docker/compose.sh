@@ -5,11 +5,4 @@
 # TERCET_COMPOSE_FILE names another file of this directory, such as regions.yml.
 set -euo pipefail
 source "$(dirname "$0")/cluster/common.sh"
-if [[ -n ${TERCET_COMPOSE:-} ]]; then
-  compose=("$TERCET_COMPOSE")
-elif docker compose version >/dev/null 2>&1; then
-  compose=(docker compose)
-else
-  compose=(docker-compose)
-fi
-exec "${compose[@]}" -f "$docker_directory/${TERCET_COMPOSE_FILE:-docker-compose.yml}" -p "$project" "$@"
+exec_compose "$@"

@@ -38,6 +38,14 @@ record() { # name, value, name, value...
 
 is_production() { [[ $(setting TERCET_MODE) == production ]]; }
 
+compose_variables() { grep -oE '\$\{TERCET_[A-Z0-9_]+' "$docker_directory/docker-compose.yml" | cut -c3- | sort -u; }
+
+exec_compose() {
+  local program=("${TERCET_COMPOSE:-docker-compose}")
+  if [[ -z ${TERCET_COMPOSE:-} ]] && docker compose version >/dev/null 2>&1; then program=(docker compose); fi
+  exec "${program[@]}" -f "$docker_directory/${TERCET_COMPOSE_FILE:-docker-compose.yml}" -p "$project" "$@"
+}
+
 # Prints a field of each container, running or not.
 list_containers() { # format, further options of `docker ps`
   docker ps -a --filter "label=com.docker.compose.project=$project" --filter label=com.docker.compose.oneoff=False --format "$@" | sort -u
@@ -69,5 +77,7 @@ write_targets() {
 project=${COMPOSE_PROJECT_NAME:-$(setting TERCET_PROJECT tercet)}
 if is_production; then
   [[ $project == "$(setting TERCET_PROJECT)" ]] || fail "this clone manages the project $(setting TERCET_PROJECT); unset COMPOSE_PROJECT_NAME"
-  unset TERCET_IMAGE COMPOSE_PROFILES
+  # Compose would prefer the environment, where TERCET_ARCHIVE or TERCET_ROOT_KEY may be meant for another cluster.
+  # shellcheck disable=SC2046
+  unset COMPOSE_PROFILES $(compose_variables)
 fi

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs commands in the cluster, and starts, replaces and scales its containers.
 
-compose() { "$docker_directory/compose.sh" "$@"; }
+compose() (exec_compose "$@")
 
 # Shows a command's output only if it fails.
 quietly() {

@@ -61,11 +61,13 @@ command_certificates() {
   remind_of_backup
 }
 
-# Later commands must not depend on the variables of this shell.
+# Only the first setup sees the variables of the shell.
 record_environment() {
   local name
-  for name in $(grep -oE '\$\{TERCET_[A-Z0-9_]+' "$docker_directory/docker-compose.yml" | cut -c3- | sort -u); do
-    [[ ! -v $name ]] || record "$name" "${!name}"
+  for name in $(compose_variables); do
+    [[ -v $name ]] || continue
+    echo "Saving $name from the environment in docker/.env."
+    record "$name" "${!name}"
   done
 }
 

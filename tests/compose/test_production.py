@@ -109,7 +109,7 @@ def test_monitor(site, load, tmp_path):
                                          'USER nobody\nENTRYPOINT ["prometheus"]\n')
     run("docker", "build", "-q", "-t", f"{IMAGE}-prometheus", tmp_path, env=site.env)
     site.execute("docker/cluster.sh scale autoadmin-a 2")
-    site.execute(f"export TERCET_PROMETHEUS_IMAGE={IMAGE}-prometheus", *guide("Monitor"), "docker/cluster.sh scale gac-a 2")
+    site.execute(f"echo TERCET_PROMETHEUS_IMAGE={IMAGE}-prometheus >>docker/.env", *guide("Monitor"), "docker/cluster.sh scale gac-a 2")
 
     def query(expression):
         response = run("curl", "-sf", "--retry", "20", "--retry-all-errors", f"127.0.0.1:{PORT + 5}/api/v1/query", "--data-urlencode", f"query={expression}")

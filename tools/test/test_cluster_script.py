@@ -103,6 +103,11 @@ class ClusterScript(unittest.TestCase):
             self.assertIn("from your backup", self.shell(f"docker/cluster.sh {command}", 1))
         self.assertEqual(self.calls.read_text(), "")
 
+    def test_the_environment_does_not_override_the_settings(self):
+        self.write("bin/docker", MOCK + 'env >>calls; [ "$1" != run ] || echo baseline\n')
+        self.shell("docker/compose.sh up -d && docker/cluster.sh setup && docker/cluster.sh copy", TERCET_ARCHIVE="dir:/stray", TERCET_ROOT_KEY="file:/stray")
+        self.assertNotIn("/stray", self.calls.read_text() + (self.clone / "docker/.env").read_text())
+
     def test_renewal_does_not_mount_the_copy(self):
         self.shell("docker/cluster.sh certificates renew")
         self.assertEqual({line.split()[0] for line in self.calls.read_text().splitlines() if " admin " in line}, {"copy"})
