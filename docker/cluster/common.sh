@@ -73,6 +73,17 @@ write_targets() {
   mv "$file.new" "$file"
 }
 
+# All clones share the default project, so `up` or `down -v` in one of them would act on the production cluster of another.
+protect_production() {
+  local image files
+  image=$(docker images -q "$project:pinned-*" 2>/dev/null | sed -n 1p) || return 0 # Compose reports an unreachable engine
+  [[ $image ]] && docker volume inspect "${project}_tls" >/dev/null 2>&1 || return 0
+  files=$(docker run --rm --network none -v "${project}_tls:/tls:ro" "$image" ls /tls)
+  [[ $files != *tercet.conf* ]] ||
+    fail "the project $project is a production cluster, but its settings are missing from this clone. Use the clone that set it up," \
+      "restore docker/.env and docker/production from your backup, or set COMPOSE_PROJECT_NAME for a separate cluster"
+}
+
 [[ ! -e $settings || -r $settings ]] || fail "cannot read docker/.env; run this command as the user who set the cluster up"
 project=${COMPOSE_PROJECT_NAME:-$(setting TERCET_PROJECT tercet)}
 if is_production; then
@@ -80,4 +91,6 @@ if is_production; then
   # Compose would prefer the environment, where TERCET_ARCHIVE or TERCET_ROOT_KEY may be meant for another cluster.
   # shellcheck disable=SC2046
   unset COMPOSE_PROFILES $(compose_variables)
+else
+  protect_production
 fi

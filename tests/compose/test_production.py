@@ -127,6 +127,7 @@ def test_monitor(site, load, tmp_path):
 def test_a_clone_without_the_settings_does_not_open_the_cluster(site, load):
     with load.writing:
         site.execute("mv docker/.env saved")
+        site.refuses("docker/compose.sh down -v", "its settings are missing")
         site.refuses(f"docker/cluster.sh setup --copy none --image {IMAGE}", "its settings are missing")
         site.refuses(f"TERCET_IMAGE={IMAGE} {site.root_compose()} up -d", "")
         assert "its settings are missing" in attempt("docker", "logs", site.containers("certificates")[0]).stderr

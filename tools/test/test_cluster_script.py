@@ -108,6 +108,15 @@ class ClusterScript(unittest.TestCase):
         self.shell("docker/compose.sh up -d && docker/cluster.sh setup && docker/cluster.sh copy", TERCET_ARCHIVE="dir:/stray", TERCET_ROOT_KEY="file:/stray")
         self.assertNotIn("/stray", self.calls.read_text() + (self.clone / "docker/.env").read_text())
 
+    def test_another_clone_leaves_production_alone(self):
+        (self.clone / "docker/.env").unlink()
+        self.write("bin/docker", MOCK + 'case $* in *tercet_tls:*) echo "$INSTALLED" ;; esac\n')
+        for command in ("compose.sh up -d", "compose.sh down -v", "cluster.sh restore", "scale-storage.sh a 1"):
+            self.assertIn("is a production cluster", self.shell(f"docker/{command}", 1, INSTALLED="tercet.conf"))
+        self.assertNotIn("compose", self.calls.read_text())
+        self.shell("docker/compose.sh down -v", INSTALLED="node.crt")
+        self.shell("docker/compose.sh down -v", INSTALLED="tercet.conf", COMPOSE_PROJECT_NAME="other")
+
     def test_renewal_does_not_mount_the_copy(self):
         self.shell("docker/cluster.sh certificates renew")
         self.assertEqual({line.split()[0] for line in self.calls.read_text().splitlines() if " admin " in line}, {"copy"})
