@@ -16,7 +16,7 @@ For any Compose cluster:
   setup OPTIONS          Create a production cluster, convert a development cluster, or change these options.
     --copy LOCATION      The off-site copy: a directory, s3://BUCKET/PREFIX?endpoint=URL, or none.
     --host NAME,...      The names or addresses at which other machines connect. Default: they cannot.
-    --image IMAGE        The image of Tercet. Default: build this clone.
+    --image IMAGE        The image of Tercet. Default: build the current commit.
     --monitoring WHAT    Run prometheus, or grafana together with Prometheus.
     --region NAME        Make the cluster a region for global tables.
   tercet ARGUMENTS       Run the tercet command, as in `tercet status`.
@@ -29,7 +29,7 @@ For any Compose cluster:
 
 For a production cluster:
   apply                  Apply changes in docker/production and docker/.env, one zone at a time.
-  upgrade [IMAGE]        Upgrade one zone at a time, and roll back if the cluster degrades. Default: build this clone.
+  upgrade [IMAGE]        Upgrade one zone at a time, and roll back if the cluster degrades. Default: as for --image.
     --watch SECONDS      How long to watch the cluster after each zone. Default: 5.
   rollback               Return to the image from before the last upgrade.
   copy [OPTIONS]         Update the off-site copy now, with the options of `tercet archive copy`.

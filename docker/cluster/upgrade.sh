@@ -3,7 +3,11 @@
 
 build_image() { # target, name
   echo "Building $2. The first build takes several minutes." >&2
-  docker build -f "$docker_directory/Dockerfile" --target "$1" -t "$2" "$docker_directory/.." >&2
+  if [[ -e $docker_directory/../.git ]]; then # only an archive tells the build its commit and version
+    git -C "$docker_directory/.." archive HEAD | docker build -f docker/Dockerfile --target "$1" -t "$2" - >&2
+  else
+    docker build -f "$docker_directory/Dockerfile" --target "$1" -t "$2" "$docker_directory/.." >&2
+  fi
 }
 
 # Gives an image a tag that no later build or pull will move, and prints the tag with its colon.

@@ -28,6 +28,8 @@ def make_clone(directory, programs=None):
     _, _, *later_stages = (ROOT / "docker/Dockerfile").read_text().split("\nFROM ")
     first_stage = "FROM scratch AS build\nCOPY bin /out/bin\nCOPY docs /out/share/tercet/docs"
     (directory / "docker/Dockerfile").write_text("\nFROM ".join([first_stage, *later_stages]))
+    for command in ("init", "add .", "commit -m clone"):
+        run("git", "-C", directory, "-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "core.compression=0", *command.split())
     return directory
 
 

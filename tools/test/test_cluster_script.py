@@ -117,6 +117,12 @@ class ClusterScript(unittest.TestCase):
         self.shell("docker/compose.sh down -v", INSTALLED="node.crt")
         self.shell("docker/compose.sh down -v", INSTALLED="tercet.conf", COMPOSE_PROJECT_NAME="other")
 
+    def test_the_build_knows_its_commit(self):
+        self.write("bin/docker", MOCK + '[ "$1" != build ] || { cat >context; exit 1; }\n')
+        self.shell("git init && git add docker/Dockerfile && git -c user.name=test -c user.email=test@example.com commit -m test")
+        self.shell("docker/cluster.sh upgrade", 1)
+        self.assertEqual(self.shell("git get-tar-commit-id <context"), self.shell("git rev-parse HEAD"))
+
     def test_renewal_does_not_mount_the_copy(self):
         self.shell("docker/cluster.sh certificates renew")
         self.assertEqual({line.split()[0] for line in self.calls.read_text().splitlines() if " admin " in line}, {"copy"})
