@@ -94,15 +94,21 @@ static tc_err claim_archive(struct intake *in, const struct intake_offer *o) {
     return err == TC_EEXISTS ? TC_ESTALE : err;
 }
 
-/* A copy has the cluster's identity too. It gets a timeline when it replaces the original. */
-static tc_err reject_copy(struct intake *in) {
+/* A copy has the cluster's identity too. It is rejected unless the operator lets it replace the
+ * original. It then gets a timeline, which tells later archivers that it is the archive. */
+static tc_err adopt_or_reject_copy(struct intake *in, const struct intake_offer *o) {
     struct tc_buf run = {0};
-    if (in->timeline.hash != 0 || in->begins_anew)
+    bool changed = false; /* this process has cached nothing of the original */
+    if (in->timeline.hash != 0)
         return TC_OK;
     const tc_err err = objstore_get(in->store, ARCHIVE_COPY_RUN_KEY, &run);
     tc_buf_deinit(&run);
     if (err != TC_OK && err != TC_ECORRUPT)
         return err == TC_ENOTFOUND ? TC_OK : err;
+    if (in->begins_anew) {
+        TC_TRY(archive_timeline_begin(in->store, /* nonce= */ o->known_archived));
+        return archive_timeline_check(in->store, &in->timeline, &changed);
+    }
     (void)snprintf(in->why, sizeof in->why,
                    "--archive names a copy of the archive: set it to the original, or see "
                    "docs/runbooks/archive-down.md if that is lost");
@@ -164,7 +170,7 @@ tc_err intake__admit(struct intake *in, const struct intake_offer *o, struct int
     TC_TRY(look_up_identity(in, o));
     const enum archive_ownership standing = owner->standing;
     if (standing == ARCHIVE_OURS) {
-        TC_TRY(reject_copy(in));
+        TC_TRY(adopt_or_reject_copy(in, o));
         accept_owner(in, o->cluster_id);
         return TC_OK;
     }

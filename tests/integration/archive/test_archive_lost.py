@@ -97,6 +97,25 @@ def test_the_off_site_copy_takes_over_with_its_backups_while_a_node_is_down(trim
     assert restored_keys(db, back_up(db, "things"), "new") == keys | {"early", "later"}
 
 
+def test_a_complete_copy_stays_the_archive(trimming):
+    cluster, db = trimming, trimming.client()
+    archive, copy = cluster.data / "archive", cluster.data / "copy"
+    write(db, make_table(db, "things"), ["early"])
+    wait_for_restore_point(archive)
+    cluster.kill("archiver-a", "scrubber-a", "backup-a")
+    copy.mkdir()
+    cluster.tercet("archive", "copy", f"dir:{archive}", f"dir:{copy}", "--data", cluster.data)
+    shutil.rmtree(archive)
+    shutil.move(copy, archive)
+    for node in ("archiver-a", "scrubber-a", "backup-a"):
+        cluster.one("start", node)
+    restart_archiver(cluster, resets=True)
+    wait_for_restore_point(archive)
+    restart_archiver(cluster, resets=False)
+    write(db, "things", ["later"])
+    assert restored_keys(db, back_up(db, "things"), "new") == {"early", "later"}
+
+
 def test_a_missing_mount_does_not_mark_backups_as_damaged(trimming):
     cluster, db, archive = trimming, trimming.client(), trimming.data / "archive"
     write(db, make_table(db, "things"), ["early"])
