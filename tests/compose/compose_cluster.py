@@ -39,6 +39,8 @@ def build_image(clone, tag, target="cluster"):
 
 
 class Cluster:
+    profiles = ("--profile", "balanced")
+
     def __init__(self, directory):
         self.directory = directory
         self.project = f"tercet-test-{os.getpid()}-{directory.name}"
@@ -48,11 +50,11 @@ class Cluster:
                     "TERCET_PORT_CONSOLE": str(PORT + 3)}
 
     def compose(self, *arguments):
-        return run(self.directory / "compose.sh", "--profile", "balanced", *arguments, env=self.env)
+        return run(self.directory / "compose.sh", *self.profiles, *arguments, env=self.env)
 
     def down(self, *options):
         """Docker 20.10 can miscount a network's endpoints and then refuses to remove it (moby/moby issue 42119)."""
-        done = attempt(self.directory / "compose.sh", "--profile", "balanced", "down", *options, env=self.env)
+        done = attempt(self.directory / "compose.sh", *self.profiles, "down", *options, env=self.env)
         assert done.returncode == 0 or "has active endpoints" in done.stderr, done.stderr
         assert self.containers() == []
 

@@ -29,6 +29,8 @@ def stated_time(output):
 
 
 class Production(Cluster):
+    profiles = ()  # --profile would replace those in docker/.env
+
     def __init__(self, home):
         self.home, self.clone = home, make_clone(home / "clone")
         super().__init__(self.clone / "docker")
