@@ -59,5 +59,5 @@ uint32_t store_busiest_share(const struct store *s, struct tc_map *marks) {
         sum_ns += used_ns;
         max_ns = max_u64(max_ns, used_ns);
     }
-    return sum_ns ? (uint32_t)(max_ns * 1000 / sum_ns) : 0;
+    return (uint32_t)(max_ns * 1000 / max_u64(sum_ns, 1));
 }
