@@ -88,7 +88,8 @@ static const struct status_daemon *example_of(const struct status *s, const char
     const struct status_daemon *example = NULL;
     for (size_t i = 0; i < s->daemon_count; i++)
         if (status__has_role(&s->daemons[i], role) &&
-            (example == NULL || !status__is_lost(&s->daemons[i])))
+            (example == NULL || !status__is_lost(&s->daemons[i]) ||
+             (status__is_lost(example) && s->daemons[i].contact == STATUS_STOPPED)))
             example = &s->daemons[i];
     return example;
 }

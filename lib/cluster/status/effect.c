@@ -55,6 +55,7 @@ bool status__has_expired_https(const struct status *s, const struct status_daemo
 static const struct status_finding *storage_evidence(const struct status *s) {
     const struct status_finding *f = status__find(s, "TercetGroupsLeaderless", NULL);
     f = f ? f : status__find(s, "TercetNothingServed", NULL);
+    f = f ? f : status__find(s, "TercetKindGone", "storage");
     return f ? f : status__find(s, "TercetDaemonDown", "storage");
 }
 

@@ -95,7 +95,8 @@ static void request_health(struct rpc *rpc, struct status *s, uint32_t deadline_
     const char **addrs = tc_calloc(s->daemon_count + 1, sizeof *addrs);
     struct catalog_response *responses = tc_calloc(s->daemon_count + 1, sizeof *responses);
     for (size_t i = 0; i < s->daemon_count; i++)
-        addrs[i] = s->daemons[i].err == TC_OK ? s->daemons[i].address : NULL;
+        if (s->daemons[i].err == TC_OK && s->daemons[i].report == NULL)
+            addrs[i] = s->daemons[i].address;
     catalog_fan(&fan, addrs, s->daemon_count, responses);
     for (size_t i = 0; i < s->daemon_count; i++) {
         struct status_daemon *d = &s->daemons[i];
@@ -114,6 +115,17 @@ static void request_health(struct rpc *rpc, struct status *s, uint32_t deadline_
     }
     free(responses);
     free((void *)addrs);
+}
+
+/* One late response, as on a busy machine, is no reason to advise a restart. */
+static void ask_hung_daemons_again(struct rpc *rpc, struct status *s, uint32_t deadline_ms) {
+    for (size_t i = 0; i < s->daemon_count; i++)
+        if (s->daemons[i].contact == STATUS_HUNG)
+            s->daemons[i].err = TC_OK;
+    request_health(rpc, s, deadline_ms);
+    for (size_t i = 0; i < s->daemon_count; i++)
+        if (s->daemons[i].report)
+            s->daemons[i].contact = STATUS_RUNNING;
 }
 
 static bool has_reported(const struct status *s, size_t count, const Tercet__Pb__HealthReply *r) {
@@ -154,6 +166,7 @@ static void request_replication(struct rpc *rpc, struct status *s) {
 void status_request_reports(struct status *s, struct rpc *rpc, uint32_t deadline_ms) {
     request_health(rpc, s, deadline_ms);
     status__try_connections(s);
+    ask_hung_daemons_again(rpc, s, deadline_ms);
     status__survey_stores(s, rpc, deadline_ms);
     deduplicate(s);
     request_replication(rpc, s);

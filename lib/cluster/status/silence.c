@@ -163,13 +163,25 @@ static void blame_own_certificate(struct status *s) {
         s->diagnosis.causes[s->diagnosis.cause_count++] = status_advise(s, &expired);
 }
 
+/* The order of causes. Starting a node is safer than restarting one that may only be slow. */
+enum rank {
+    ABSENT_NODE,
+    HUNG_NODE,
+    OTHER_DAEMON,
+    RANK_COUNT,
+};
+
+static enum rank rank_of(const struct status_daemon *d) {
+    if (!status__has_role(d, "storage"))
+        return OTHER_DAEMON;
+    return status__is_lost(d) && d->contact != STATUS_HUNG ? ABSENT_NODE : HUNG_NODE;
+}
+
 void status__explain_silence(struct status *s) {
     if (s->certificate_end_s > 0 && s->certificate_end_s <= s->now_s)
         blame_own_certificate(s);
-    for (size_t i = 0; i < s->finding_count; i++)
-        if (is_unexplained(&s->findings[i]) && status__has_role(s->findings[i].daemon, "storage"))
-            add_cause(s, &s->findings[i]);
-    for (size_t i = 0; i < s->finding_count; i++)
-        if (is_unexplained(&s->findings[i]))
-            add_cause(s, &s->findings[i]);
+    for (enum rank rank = 0; rank < RANK_COUNT; rank++)
+        for (size_t i = 0; i < s->finding_count; i++)
+            if (is_unexplained(&s->findings[i]) && rank_of(s->findings[i].daemon) == rank)
+                add_cause(s, &s->findings[i]);
 }

@@ -244,6 +244,14 @@ static void the_failing_one_of_two_balancers_is_named(void **state) {
     assert_int_equal(status_problem_count(&status), 3);
 }
 
+static void stopped_nodes_come_before_a_hung_one(void **state) {
+    (void)state;
+    silence("storage-a", STATUS_HUNG);
+    silence("storage-[bc]", STATUS_STOPPED);
+    status.groups = 0;
+    EXPECT(STATUS_OUTAGE, "Nothing is served.", "storage-b and storage-c are down.", "storage-a*");
+}
+
 static void no_restart_is_advised_without_the_root_key(void **state) {
     (void)state;
     silence("storage-b", STATUS_HUNG);
@@ -286,6 +294,7 @@ int main(void) {
         TEST(one_ready_archiver_is_enough),
         TEST(the_balancer_is_blamed_only_if_routers_work),
         TEST(the_failing_one_of_two_balancers_is_named),
+        TEST(stopped_nodes_come_before_a_hung_one),
         TEST(no_restart_is_advised_without_the_root_key),
         TEST(a_global_table_has_a_stricter_objective),
         TEST(commands_fit_the_deployment),
