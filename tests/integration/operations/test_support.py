@@ -132,8 +132,9 @@ def test_both_commands_work_in_an_outage_and_the_history_outlives_all_daemons(cl
     before = events(cluster)
     assert {e["node"] for e in before if e["kind"] == "version"} == nodes
     assert [e["text"] for e in before if e["node"] == "router-b"][-1] == "The daemon stopped."
-    cluster.kill(*set(cluster.nodes("storage")) - {"storage-a"})
+    # A daemon passes its events on every two seconds, so a kill would lose the newest ones.
     wait_for("storage-a to have the history", 90, lambda: all(map(events_at(cluster, "storage-a").__contains__, before)), interval=1)
+    cluster.kill(*set(cluster.nodes("storage")) - {"storage-a"})
     expect_event(cluster, "quorum", "no leader")
     files = unpack(bundle(cluster))
     assert "storage-b" in files["missing.txt"] and "no leader" in files["events.json"]
