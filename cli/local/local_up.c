@@ -201,14 +201,26 @@ static bool for_each(const struct local_clusters *all, bool (*step)(const struct
 int local_up(const struct local_clusters *all, const struct local_options *o) {
     uint64_t started_ms = posix_mono_ms();
     if ((o->fresh && !for_each(all, local_delete_cluster)) || !for_each(all, prepare_start) ||
-        (o->foreground && !for_each(all, local_mark_foreground)) || !for_each(all, start_daemons) ||
-        !for_each(all, local_wait_ready))
+        (o->foreground && !for_each(all, local_mark_foreground)) || !for_each(all, start_daemons))
         return 1;
+    bool is_complete = true;
+    for (size_t i = 0; i < all->count; i++) {
+        const enum local_readiness readiness = local_wait_ready(&all->at[i]);
+        if (readiness == LOCAL_NOT_SERVING)
+            return 1;
+        is_complete &= readiness == LOCAL_READY;
+    }
     /* A plain restart must not undo `tercet region remove`. */
     if (all->count > 1 && (o->regions || o->fresh) && !local_foreground_is_stopping() &&
         !local_regions_introduce(all))
         return 1;
-    if (!local_foreground_is_stopping())
-        print_greeting(all, posix_mono_ms() - started_ms);
+    if (local_foreground_is_stopping())
+        return 0;
+    if (!is_complete) {
+        fprintf(stderr, "tercet local: some operations do not work. The cluster keeps running, so "
+                        "that you can repair it; start with `tercet status`.\n");
+        return o->foreground ? 0 : 1; /* a failure would stop a cluster in the foreground */
+    }
+    print_greeting(all, posix_mono_ms() - started_ms);
     return 0;
 }

@@ -17,6 +17,7 @@ struct wait {
     const struct layout *layout;
     uint64_t began_ms, report_ms;
     uint64_t progress_ms; /* when the start last advanced */
+    unsigned ready_kinds; /* DAEMON_BIT of each kind that has a ready instance */
     bool is_settled[LAYOUT_DAEMONS_MAX];
     char reasons[LAYOUT_DAEMONS_MAX][PROCESS_REASON_BYTES];
 };
@@ -65,6 +66,7 @@ static bool poll_daemon(struct wait *w, size_t i) {
     char reason[PROCESS_REASON_BYTES];
     if (local_is_left_out(l, d) || process_ready(d->admin_port, reason)) {
         w->progress_ms = posix_mono_ms(); /* others may have been waiting for this one */
+        w->ready_kinds |= DAEMON_BIT(d->kind - daemon_kinds);
         return true;
     }
     const uint64_t now_ms = posix_mono_ms();
@@ -76,10 +78,8 @@ static bool poll_daemon(struct wait *w, size_t i) {
     const bool runs = process_find(l, d) != 0;
     if (runs && now_ms < w->progress_ms + STALLED_MS && now_ms < w->began_ms + READY_TIMEOUT_MS)
         return false;
-    fprintf(stderr,
-            "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n"
-            "Operations that need this daemon will fail or wait until it is ready.\n",
-            d->node, runs ? reason : "it has exited", l->data, d->node);
+    fprintf(stderr, "tercet local: warning: %s is not ready: %s; see %s/log/%s.log\n", d->node,
+            runs ? reason : "it has exited", l->data, d->node);
     return true;
 }
 
@@ -94,14 +94,23 @@ static size_t find_starting(struct wait *w) {
     return first;
 }
 
-bool local_wait_ready(const struct layout *l) {
+/* No operation needs a console or a canary. */
+static bool has_every_service(const struct wait *w) {
+    const unsigned enough = w->ready_kinds | DAEMON_BIT(DAEMON_CONSOLE) | DAEMON_BIT(DAEMON_CANARY);
+    for (size_t i = 0; i < w->layout->count; i++)
+        if (!(enough & DAEMON_BIT(w->layout->daemons[i].kind - daemon_kinds)))
+            return false;
+    return true;
+}
+
+enum local_readiness local_wait_ready(const struct layout *l) {
     struct wait w = {.layout = l, .began_ms = posix_mono_ms()};
     w.report_ms = w.began_ms + REPORT_MS;
     for (size_t i = 0; i < l->count; i++)
         if (layout_is(&l->daemons[i], DAEMON_ROUTER) && !wait_for_router(&w, i))
-            return false;
+            return LOCAL_NOT_SERVING;
     w.progress_ms = posix_mono_ms();
     for (size_t i; !local_foreground_is_stopping() && (i = find_starting(&w)) != SIZE_MAX;)
         pause_for(&w, i);
-    return true;
+    return has_every_service(&w) ? LOCAL_READY : LOCAL_PARTLY_READY;
 }

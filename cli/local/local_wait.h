@@ -4,9 +4,14 @@
 
 #include "layout.h"
 
-/* Wait until every daemon is ready. Returns false, after printing an error, if the routers do not
- * become ready. Another daemon that has exited or stays unready causes only a warning, because a
- * damaged cluster must run in order to be repaired. */
-bool local_wait_ready(const struct layout *l);
+enum local_readiness {
+    LOCAL_READY,
+    LOCAL_PARTLY_READY, /* the routers serve, but another service has no ready instance */
+    LOCAL_NOT_SERVING,
+};
+
+/* Wait until every daemon is ready, has exited or makes no progress. Daemons that are not ready are
+ * reported on standard error. */
+enum local_readiness local_wait_ready(const struct layout *l);
 
 #endif

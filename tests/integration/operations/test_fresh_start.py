@@ -135,4 +135,5 @@ def test_everything_works_at_once(unstarted, busy_machine, number):
 def test_a_daemon_that_cannot_start_is_named(unstarted):
     unstarted.env["TERCET_TRIGGER_BUFFER_BYTES"] = "plenty"
     started = unstarted.tercet("local", "up", "--data", unstarted.data, "--port", str(unstarted.port), check=False)
+    assert started.returncode == 1 and "Tercet is up" not in started.stdout, started
     assert "has exited" in started.stderr and "log/trigger-a.log" in started.stderr, started
