@@ -60,7 +60,7 @@ def test_a_healthy_cluster_is_found_without_options(cluster):
     seen = json.loads(cluster.tercet("status", "--json", check=False).stdout)
     assert len(seen["daemons"]) == len(cluster.ps()) and seen["full_scrub_age_s"] is not None
     partial = cluster.tercet("status", "--storage", f"127.0.0.1:{cluster.port + 100}", check=False)
-    assert partial.returncode == 1 and "only storage nodes were checked" in partial.stdout
+    assert partial.returncode == 1 and "Only storage nodes were checked" in partial.stdout
 
 
 def test_settings_that_are_not_in_effect_are_reported(cluster, config):
