@@ -44,10 +44,12 @@ def test_protections(site, load):
 
 
 def test_policies_see_the_address_of_the_client(site, load):
+    """Docker masquerades this client as the gateway of the project's network, which is not the balancer's address."""
+    gateway = run("docker", "inspect", "-f", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", *site.containers("balancer")).strip()
     iam = site.client("iam")
     iam.create_user(UserName="app")
     statements = [{"Effect": "Allow", "Action": f"dynamodb:{action}", "Resource": "*", "Condition": {"IpAddress": {"aws:SourceIp": address}}}
-                  for action, address in (("ListTables", site.host), ("DescribeLimits", "192.0.2.1"))]
+                  for action, address in (("ListTables", gateway), ("DescribeLimits", "192.0.2.1"))]
     iam.put_user_policy(UserName="app", PolicyName="p", PolicyDocument=json.dumps({"Version": "2012-10-17", "Statement": statements}))
     key = iam.create_access_key(UserName="app")["AccessKey"]
     db = site.client(key=(key["AccessKeyId"], key["SecretAccessKey"]))
@@ -63,7 +65,7 @@ def test_policies_see_the_address_of_the_client(site, load):
 
 def test_mistakes_change_nothing(site, load):
     before = site.inspect_daemons("{{.State.StartedAt}}"), (site.directory / ".env").read_text()
-    for command, message in (("setup --copy relative", "absolute path"), ("setup --host 'a b'", "tercet init"), ("scale router-a 2", "cannot be scaled"),
+    for command, message in (("setup --copy relative", "absolute path"), ("setup --host 'a b'", "not a list"), ("scale router-a 2", "cannot be scaled"),
                              ("scale memds-a 0", "from 1 to 99"), ("restore --from-copy", "is running"), ("rollback", "no upgrade"),
                              ("certificates switch-ca", "finish `add-ca`")):
         site.refuses(f"docker/cluster.sh {command}", message)
