@@ -127,11 +127,12 @@ def test_monitor(site, load, tmp_path):
 
 
 def test_a_clone_without_the_settings_does_not_open_the_cluster(site, load):
+    plain_compose = site.root_compose()
     with load.writing:
         site.execute("mv docker/.env saved")
         site.refuses("docker/compose.sh down -v", "its settings are missing")
         site.refuses(f"docker/cluster.sh setup --copy none --image {IMAGE}", "its settings are missing")
-        site.refuses(f"TERCET_IMAGE={IMAGE} {site.root_compose()} up -d", "")
+        site.refuses(f"TERCET_IMAGE={IMAGE} {plain_compose} up -d", "")
         assert "its settings are missing" in attempt("docker", "logs", site.containers("certificates")[0]).stderr
         site.execute("mv saved docker/.env", "docker/compose.sh up -d 2>&1 | tail -n 2")
         site.healthy_nodes()
