@@ -289,7 +289,7 @@ static bool find_machine(const char *config, const struct restore_place_options 
              has_extra_nodes ? " tercet@storage-extra1 tercet@storage-extra2" : "");
     if (connect_deployment()->kind == DEPLOYMENT_COMPOSE)
         snprintf(ret->next, sizeof ret->next,
-                 "    docker/compose.sh up -d\n\n`docker/cluster.sh restore` does this by itself.");
+                 "    docker/compose.sh up -d\n\n`docker/cluster.sh restore` does this for you.");
     return true;
 }
 

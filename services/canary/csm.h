@@ -15,7 +15,7 @@
 #include "base/err.h"
 
 enum {
-    CSM_DATAGRAM_BYTES_MAX = 8192, /* botocore sends no longer ones */
+    CSM_DATAGRAM_BYTES_MAX = 8192, /* botocore's limit */
     CSM_CLIENTS_MAX = 32,
     CSM_CLIENT_BYTES_MAX = 64,
 };

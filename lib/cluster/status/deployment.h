@@ -72,7 +72,7 @@ struct deployment_text deployment_restart(const struct deployment *d,
 struct deployment_text deployment_log(const struct deployment *d,
                                       const struct deployment_daemon *daemon);
 /* Start every daemon that is stopped. With systemd, this covers only the machine at `address`,
- * which may be NULL. Kubernetes starts pods by itself, so there the command lists them. */
+ * which may be NULL. Kubernetes starts pods automatically, so there the command lists them. */
 struct deployment_text deployment_start_all(const struct deployment *d, const char *address);
 
 /* Add an instance of a role, or for storage a node to each zone. `existing` lists the role's

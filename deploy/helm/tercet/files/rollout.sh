@@ -120,7 +120,7 @@ measure_baseline() {
 check() {
   echo "checking the cluster after replacing$unchecked"
   tercet upgrade check --baseline "$baseline" || {
-    echo "no more pods are replaced; unless Helm rolls back by itself, run \`helm rollback\`" >&2
+    echo "no more pods are replaced; unless Helm rolls back automatically, run \`helm rollback\`" >&2
     exit 3
   }
   unchecked=''
