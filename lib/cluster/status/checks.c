@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "cluster/status/samples.h"
+#include "daemon/config/extra_nodes.h"
 #include "daemon/kinds.h"
 
 struct status_daemon *status_add_daemon(struct status *s) {
@@ -202,7 +203,7 @@ static void warn_of_single_instances(struct status *s) {
         "", "Add two machines with `tercet init DIRECTORY b=HOST c=HOST`.",
         "docs/operating/one-machine.md"};
     for (size_t i = 0; i < s->daemon_count; i++) {
-        if (strcmp(s->daemons[i].node, "storage-extra1") != 0)
+        if (!daemon_is_extra_node(s->daemons[i].node))
             continue;
         status_add(
             s, false, &alone,

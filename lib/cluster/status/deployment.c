@@ -1,6 +1,7 @@
 #include "cluster/status/deployment.h"
 
 #include "base/slice.h"
+#include "daemon/config/extra_nodes.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -118,7 +119,7 @@ static struct deployment_text pod_name(const struct deployment_daemon *daemon) {
 
 /* A cluster on one machine has two further storage nodes, whose units are named after them. */
 static bool is_extra(const struct deployment_daemon *daemon) {
-    return has_name(daemon) && strncmp(daemon->node, "storage-extra", 13) == 0;
+    return has_name(daemon) && daemon_is_extra_node(daemon->node);
 }
 
 static struct deployment_text unit_name(const struct deployment_daemon *daemon) {
