@@ -111,10 +111,10 @@ command_rollback() {
   (($# == 0)) || usage_error "rollback takes no arguments"
   tag=$(setting TERCET_PREVIOUS_TAG)
   [[ $tag ]] || fail "there is no upgrade to roll back"
-  [[ $(docker images -q "$project$tag") ]] || fail "the previous image was deleted; build it again, and give it to 'docker/cluster.sh upgrade'"
   level=$(format_levels | sed -n 1p) ||
     fail "cannot check whether the upgrade was finalized. If it was not, set TERCET_TAG=$tag in docker/.env and run 'docker/compose.sh up -d'"
   ((level <= $(setting TERCET_PREVIOUS_LEVEL))) || fail "the upgrade was finalized, and the previous release cannot read format level $level"
+  [[ $(docker images -q "$project$tag") ]] || fail "the previous image was deleted; build it again, and give it to 'docker/cluster.sh upgrade'"
   record_instances
   record TERCET_TAG "$tag" TERCET_BASELINE ''
   echo "Rolling back one zone at a time:"
