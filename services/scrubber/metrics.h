@@ -83,7 +83,7 @@
     X(GAUGE, groups_damaged, "", "", "Groups whose latest scrub results show damage.")             \
     X(GAUGE, groups_not_run, "", "",                                                               \
       "Groups whose latest scrub results show no damage but include a check that could not "       \
-      "run.")                                                                                      \
+      "run. A group's first check does not count, because the group may still be starting.")       \
     X(GAUGE, regions_differing_groups, "", "",                                                     \
       "Groups of global tables whose items differed from those of another region in their latest " \
       "comparison.")                                                                               \

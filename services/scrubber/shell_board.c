@@ -79,6 +79,16 @@ static Tercet__Pb__ScrubState row_state(const struct board_row *r) {
     return worst;
 }
 
+/* A group's first check can come while its replicas are being created, or while the cluster is
+ * starting. If only that check did not run, the next one decides the group's state. */
+static bool awaits_second_check(const struct board_row *r) {
+    for (int d = 0; d < BOARD_DEPTHS; d++)
+        if (r->last[d] && !r->is_first[d] &&
+            scrub_group_state(r->last[d]) != TERCET__PB__SCRUB_STATE__SCRUB_CLEAN)
+            return false;
+    return row_state(r) == TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
+}
+
 static void update_archive_gauges(struct board *b) {
     uint64_t log_bytes = 0, snapshot_bytes = 0, waste = 0, failing = 0;
     for (size_t i = 0; i < b->count; i++) {
@@ -121,7 +131,7 @@ static void update_gauges(struct board *b) {
     update_archive_gauges(b);
     int64_t count[3] = {0}, findings = 0;
     for (size_t i = 0; i < b->count; i++) {
-        count[row_state(&b->rows[i])]++;
+        count[row_state(&b->rows[i])] += !awaits_second_check(&b->rows[i]);
         for (int d = 0; d < BOARD_DEPTHS; d++)
             findings += b->rows[i].last[d] ? (int64_t)b->rows[i].last[d]->n_findings : 0;
     }
@@ -181,6 +191,7 @@ void board_post_take(struct board *b, Tercet__Pb__ScrubGroup *g, enum scrub_dept
     pthread_mutex_lock(&b->lock);
     struct board_row *r = find_or_add(b, g->group_id);
     r->posted = ++b->posted;
+    r->is_first[depth] = !r->last[SCRUB_QUICK] && !r->last[SCRUB_DEEP];
     free_result(r->last[depth]);
     r->last[depth] = g;
     if (depth == SCRUB_DEEP) { /* a deep result includes the quick check */

@@ -25,6 +25,7 @@ struct board_row {
     uint64_t group_id;
     uint64_t posted; /* sequence number at which the row was last updated or kept; 0: released */
     Tercet__Pb__ScrubGroup *last[BOARD_DEPTHS]; /* by enum scrub_depth; NULL: none yet */
+    bool is_first[BOARD_DEPTHS];                /* the group had no result before this one */
     uint32_t archive_failures; /* consecutive deep scrubs that failed to snapshot or trim */
     bool regions_differ;       /* stays set until a comparison is clean */
 };

@@ -140,6 +140,27 @@ static void a_quick_result_does_not_hide_a_deep_one(void **state) {
     assert_true(json_has(w->board, "\"recent_findings\":[{\"gid\":5,\"ms\":100,"));
 }
 
+static void miss_check(struct board *b, uint64_t group_id, enum scrub_depth depth) {
+    Tercet__Pb__ScrubGroup *g = make_result(group_id, 100, false);
+    g->checks[0]->state = TERCET__PB__SCRUB_STATE__SCRUB_NOT_RUN;
+    board_post_take(b, g, depth);
+}
+
+static void a_new_group_gets_a_second_check(void **state) {
+    struct world *w = *state;
+    miss_check(w->board, 1, SCRUB_QUICK);
+    miss_check(w->board, 2, SCRUB_DEEP);
+    board_post_take(w->board, make_result(2, 200, false), SCRUB_QUICK);
+    assert_int_equal(daemon_metric_value(w->metrics.groups_not_run), 0);
+    assert_int_equal(daemon_metric_value(w->metrics.groups_clean), 0);
+    miss_check(w->board, 1, SCRUB_QUICK);
+    miss_check(w->board, 2, SCRUB_DEEP);
+    assert_int_equal(daemon_metric_value(w->metrics.groups_not_run), 2);
+    board_post_take(w->board, make_result(3, 200, false), SCRUB_QUICK);
+    miss_check(w->board, 3, SCRUB_QUICK);
+    assert_int_equal(daemon_metric_value(w->metrics.groups_not_run), 3);
+}
+
 static void the_job_in_progress_is_shown(void **state) {
     struct world *w = *state;
     assert_true(json_has(w->board, "\"job\":null"));
@@ -318,6 +339,7 @@ int main(void) {
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(missed_comparisons_are_timed_from_the_first, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_new_group_gets_a_second_check, setup, teardown),
         cmocka_unit_test_setup_teardown(the_job_in_progress_is_shown, setup, teardown),
         cmocka_unit_test_setup_teardown(json_is_escaped, setup, teardown),
         cmocka_unit_test_setup_teardown(groups_are_dropped_only_after_a_complete_run, setup,
