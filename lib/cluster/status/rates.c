@@ -28,14 +28,19 @@ static const char *describe(struct status *s, struct sample sample, const char *
     return text;
 }
 
+static bool is_frequent(double bad, double all, double share_max) {
+    return bad >= BAD_REQUESTS_MIN && bad > all * share_max;
+}
+
 static void check_rate(struct status *s, const struct status_daemon *d, double bad, double all,
                        double share_max, const char *what, const struct status_advice *advice) {
-    if (bad >= BAD_REQUESTS_MIN && bad > all * share_max)
+    if (is_frequent(bad, all, share_max))
         status__add_for(s, d, true, advice, "%s: %.0f of the last %.0f %s", d->node, bad, all,
                         what);
 }
 
-/* 0.5 s lies between two bucket bounds, so the count is interpolated, as Prometheus does.
+/* The alert's 0.5 s lies between two bucket bounds, so the decision interpolates, as Prometheus
+ * does. The text states only what was measured.
  *
  * A router's first requests may wait for elections and for memds to load the routes. The alert's
  * delay outlasts them; here, the rate counts only if some requests precede its period. */
@@ -45,16 +50,17 @@ static void check_latency(struct status *s, const struct status_daemon *d) {
     static const char *const operations[] = {"op=\"GetItem\"", "op=\"PutItem\"",
                                              "op=\"UpdateItem\"", "op=\"DeleteItem\""};
     const char *metric = "tercet_router_request_seconds_bucket";
-    double all = 0, fast = 0, earlier = 0;
+    double all = 0, fast = 0, fastest = 0, earlier = 0;
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
         double low = increase(d, metric, operations[i], "le=\"0.268435456\"");
         double high = increase(d, metric, operations[i], "le=\"1.073741824\"");
         fast += low + (high - low) * (0.5 - 0.268435456) / (1.073741824 - 0.268435456);
+        fastest += low;
         all += increase(d, metric, operations[i], "le=\"+Inf\"");
         earlier += samples_sum(d->report->counters_recent, metric, operations[i], "le=\"+Inf\"");
     }
-    if (earlier > 0)
-        check_rate(s, d, all - fast, all, 0.01, "item requests took longer than 0.5 s", &slow);
+    if (earlier > 0 && is_frequent(all - fast, all, 0.01))
+        check_rate(s, d, all - fastest, all, 0.01, "item requests took longer than 0.25 s", &slow);
 }
 
 static bool misses_objective(struct status *s, struct sample failing_ppm) {

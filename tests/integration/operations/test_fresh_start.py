@@ -32,10 +32,9 @@ class Operations:
         self.db, self.second = cluster.client(0, **once), cluster.client(1, **once)
         self.streams, self.iam = cluster.client(0, "dynamodbstreams", **once), cluster.client(1, "iam", **once)
         self.all = [self.identity, self.stream, self.transaction, self.index, self.backup, self.export, self.console]
-        self.slowest = 0  # seconds, among the requests that wait for nothing but storage
-        self.db.meta.events.register("before-call.dynamodb", lambda context, **_: context.update(began=time.monotonic()))
-        for name in ("PutItem", "DescribeTable", "DescribeBackup", "DescribeExport"):
-            self.db.meta.events.register(f"after-call.dynamodb.{name}", self.note_latency)
+        self.slowest = 0  # seconds, among the item requests
+        self.db.meta.events.register("before-call.dynamodb.PutItem", lambda context, **_: context.update(began=time.monotonic()))
+        self.db.meta.events.register("after-call.dynamodb.PutItem", self.note_latency)
 
     def note_latency(self, context, **_):
         self.slowest = max(self.slowest, time.monotonic() - context["began"])
@@ -114,6 +113,13 @@ def findings(cluster):
     return {f"{finding['alert']}: {finding['text']}" for finding in status["problems"] + status["warnings"]}
 
 
+def slow_probes(cluster):
+    """Return the number of the canaries' requests that took longer than 0.25 s."""
+    signs = {'le="+Inf"': 1, 'le="0.268435456"': -1}
+    return sum(sign * value for node in cluster.nodes("canary") for name, value in cluster.metrics(node).items()
+               for bound, sign in signs.items() if name.startswith("tercet_canary_request_seconds_bucket") and bound in name)
+
+
 @pytest.mark.parametrize("number", range(STARTS))
 def test_everything_works_at_once(unstarted, busy_machine, number):
     operations = Operations(unstarted)
@@ -124,8 +130,8 @@ def test_everything_works_at_once(unstarted, busy_machine, number):
         while wait(running, timeout=0.1).not_done:
             wrong |= findings(unstarted)
     wrong |= findings(unstarted) | {f"{name}: {result.exception()!r}" for result, name in running.items() if result.exception()}
-    if operations.slowest > 0.5:  # the machine is so busy that a report of slow requests is true
-        print(f"a request took {operations.slowest:.1f} s; the findings were {sorted(wrong)}")
+    if operations.slowest > 0.25 or slow_probes(unstarted):  # the machine is so busy that a report of slow requests is true
+        print(f"clients saw slow requests; the findings were {sorted(wrong)}")
         wrong = {text for text in wrong if not text.startswith("TercetRouterSlow")}
     if wrong:
         print(unstarted.logs())

@@ -218,7 +218,11 @@ static void a_router_that_stays_slow_is_reported(void **state) {
     check("router", REQUESTS(0, 53), REQUESTS(0, 50));
     assert_true(has_problem("TercetRouterSlow"));
     assert_string_equal(status.findings[0].text,
-                        "router-a: 3 of the last 3 item requests took longer than 0.5 s");
+                        "router-a: 3 of the last 3 item requests took longer than 0.25 s");
+    check("router", SLOW("0.268435456", 50) SLOW("1.073741824", 55) SLOW("+Inf", 55),
+          REQUESTS(50, 50));
+    assert_string_equal(status.findings[0].text,
+                        "router-a: 5 of the last 5 item requests took longer than 0.25 s");
 }
 
 static void an_interrupted_scrub_is_a_warning_after_the_problems(void **state) {
