@@ -9,6 +9,7 @@ enum {
     FAILED_MIN = 5,
     PROBES_FAILED_MIN = 3,
     RESPONSES_MIN = 5,
+    TWO_PROBES_RESPONSES = 4,
 };
 
 static const double failed_share_more = 0.01;
@@ -88,6 +89,12 @@ static double ratio_of(double part, double whole) {
     return whole > 0 ? part / whole : 0;
 }
 
+/* A restarted canary counts no failures until its first success, so only this reveals them. */
+static bool lacks_responses(double before, double now) {
+    return now == 0 ? before >= TWO_PROBES_RESPONSES
+                    : now * 4 < before && before >= 2 * RESPONSES_MIN;
+}
+
 bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_figures *now,
                    char ret_why[UPGRADE_REASON_BYTES]) {
     double failed = ratio_of(now->failed, now->requests);
@@ -106,7 +113,7 @@ bool upgrade_worse(const struct upgrade_figures *before, const struct upgrade_fi
              failed > ratio_of(before->failed, before->requests) + failed_share_more)
         snprintf(ret_why, UPGRADE_REASON_BYTES, "%.0f of %.0f requests fail with a 5xx status",
                  now->failed, now->requests);
-    else if (now->responses * 4 < before->responses && before->responses >= 2 * RESPONSES_MIN)
+    else if (lacks_responses(before->responses, now->responses))
         snprintf(ret_why, UPGRADE_REASON_BYTES,
                  "the canaries got %.0f responses, compared with %.0f before", now->responses,
                  before->responses);

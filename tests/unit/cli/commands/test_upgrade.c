@@ -41,6 +41,10 @@ void a_few_failures_are_tolerated(void **state) {
     now = usual;
     now.responses = 3; /* the other probes are still waiting */
     assert_string_equal(verdict(now), "the canaries got 3 responses, compared with 60 before");
+    char why[UPGRADE_REASON_BYTES];
+    const struct upgrade_figures few = {.probes = 8, .responses = 8}, none = {0};
+    assert_true(upgrade_worse(&few, &none, why)); /* a restarted canary is still waiting */
+    assert_false(upgrade_worse(&none, &none, why));
 
     now.probes_failed = now.probes_lost = 20; /* the routers may have new addresses */
     assert_true(upgrade_has_only_lost_probes(&usual, now));
