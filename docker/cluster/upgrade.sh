@@ -34,8 +34,12 @@ fail_rollback() {
     "'docker/compose.sh up -d', which replaces the remaining services together and interrupts requests"
 }
 
+# What `rollback` would have returned to before this run began an upgrade.
+earlier_tag='' earlier_level=''
+
 finish_rollback() {
   start_all
+  record TERCET_PREVIOUS_TAG "$earlier_tag" TERCET_PREVIOUS_LEVEL "$earlier_level"
   echo "The cluster runs $(recorded_version) again."
   warn_of_manual_copy
 }
@@ -66,6 +70,7 @@ begin_upgrade() { # tag, baseline
   [[ $1 != "$(setting TERCET_TAG)" ]] || return 0
   runs_recorded_image "$(daemon_services | xargs)" || fail "an earlier upgrade or rollback is unfinished. Repeat it, or run 'docker/cluster.sh rollback'"
   level=$(format_levels | tail -n +2 | sort -n | tail -n 1)
+  earlier_tag=$(setting TERCET_PREVIOUS_TAG) earlier_level=$(setting TERCET_PREVIOUS_LEVEL)
   record TERCET_PREVIOUS_TAG "$(setting TERCET_TAG)" TERCET_PREVIOUS_LEVEL "$level" TERCET_TAG "$1" TERCET_BASELINE "$2"
 }
 
@@ -82,6 +87,9 @@ command_upgrade() {
   done
   tag=$(pin_image "$image")
   baseline=$(setting TERCET_BASELINE)
+  if [[ -z $baseline && $tag == "$(setting TERCET_TAG)" ]] && runs_recorded_image "$(daemon_services | xargs)"; then
+    fail "nothing was upgraded, because the cluster already runs this image. Update the clone and build the image again"
+  fi
   record_instances
   if [[ $baseline && $tag == "$(setting TERCET_TAG)" ]]; then
     echo "Resuming the upgrade, with the baseline and the --watch of its first run."
@@ -99,9 +107,9 @@ command_upgrade() {
     replace "$stage" || undo_upgrade
     quietly tercet upgrade check --baseline "$baseline" || undo_upgrade
   done
-  record TERCET_BASELINE ''
   if has_current_tools "$tag"; then record TERCET_TOOLS_TAG "$tag"; fi
   start_all
+  record TERCET_BASELINE ''
   echo "The cluster runs $(recorded_version). You can roll back until 'docker/cluster.sh tercet upgrade finalize'."
   warn_of_manual_copy
 }

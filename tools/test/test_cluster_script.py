@@ -97,6 +97,22 @@ class ClusterScript(unittest.TestCase):
             self.assertEqual(running.read_text(), tag)
             self.assertIn("TERCET_BASELINE=\n", (self.clone / "docker/.env").read_text())
 
+    def test_a_failed_upgrade_keeps_the_rollback_target(self):
+        self.write("bin/docker", MOCK + UPGRADE_MOCK)
+        self.write("docker/.env", SETTINGS + "TERCET_PREVIOUS_TAG=:pinned-0\nTERCET_PREVIOUS_LEVEL=4\n")
+        running = self.write("running", ":pinned-1\n")
+        self.shell("docker/cluster.sh upgrade new", 1, STATE="healthy", FAILING="--baseline")
+        self.assertEqual(running.read_text(), ":pinned-1\n")
+        self.shell("docker/cluster.sh rollback")
+        self.assertEqual(running.read_text(), ":pinned-0\n")
+        self.assertIn("no upgrade to roll back", self.shell("docker/cluster.sh rollback", 1))
+
+    def test_the_running_image_is_no_upgrade(self):
+        self.write("bin/docker", MOCK + UPGRADE_MOCK)
+        self.write("running", ":pinned-1\n")
+        self.shell("docker/cluster.sh upgrade new", STATE="healthy")
+        self.assertIn("already runs this image", self.shell("docker/cluster.sh upgrade new", 1, STATE="healthy"))
+
     def test_missing_secrets_are_not_replaced(self):
         shutil.rmtree(self.clone / "docker/production")
         for command in ("setup", "apply", "restore", "certificates renew"):
