@@ -5,6 +5,7 @@ import io
 import json
 import subprocess
 import tarfile
+import time
 import urllib.parse
 
 import pytest
@@ -41,8 +42,10 @@ def events_at(cluster, node):
     return events(cluster, "--storage", f"127.0.0.1:{port}")
 
 
-def expect_event(cluster, kind, text):
-    return wait_for(f"the event '{text}'", 90, lambda: [e for e in events(cluster, "--kind", kind) if text in e["text"]], interval=0.5)[-1]
+def expect_event(cluster, kind, text, node=None, since_ms=0):
+    def matches():
+        return [e for e in events(cluster, "--kind", kind) if text in e["text"] and node in (None, e["node"]) and e["time_ms"] >= since_ms]
+    return wait_for(f"the event '{text}'", 90, matches, interval=0.5)[-1]
 
 
 def unpack(archive):
@@ -118,10 +121,12 @@ def test_merges_elections_and_healing_are_recorded(cluster):
     *_, left, _, right = expect_event(cluster, "split", "was split")["text"].rstrip(".").split()
     cluster.tercet("merge", left, right)
     expect_event(cluster, "merge", f"Groups {left} and {right} were merged")
-    cluster.kill("storage-c")
-    assert expect_event(cluster, "node", "unreachable")["node"] == "storage-c"
-    expect_event(cluster, "healing", "replacing")
-    expect_event(cluster, "election", "became the leader")
+    victim, *_ = wait_for("a leader", 60, lambda: [r["node"] for r in cluster.partitions() if r["role"] == "leader" and r["node"] != "storage-a"])
+    killed_ms = int(time.time() * 1000)
+    cluster.kill(victim)
+    expect_event(cluster, "node", "unreachable", node=victim, since_ms=killed_ms)
+    expect_event(cluster, "healing", "replacing", since_ms=killed_ms)
+    expect_event(cluster, "election", "became the leader", since_ms=killed_ms)
     assert "orders" not in json.dumps(events(cluster))
     assert "the newest 3 of" in cluster.tercet("events", "--limit", "3", "--minutes", "60").stdout
 
