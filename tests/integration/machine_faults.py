@@ -308,9 +308,11 @@ def expired_https_certificate(site):
 def all_certificates_expired(site):
     site.let_expire("https.crt", "node.crt", "router.crt", "monitor.crt")
     site.expect("It is unknown *", "The certificate * has expired on this machine.", "Run `tercet certificates renew*/certificates.md", NOTHING)
+    # The daemons keep their open connections. A stall of three seconds closes them, and none can be opened again.
+    are_connected = any(value for series, value in site.recording.scraped.items() if series.startswith("tercet_router_serving{"))
     site.start()
     site.reload()
-    return ["TercetRequestsFail"]
+    return ["TercetRequestsFail" if are_connected else "TercetOutage"]
 
 
 def root_key_unavailable(site):
