@@ -117,12 +117,13 @@ static void request_health(struct rpc *rpc, struct status *s, uint32_t deadline_
     free((void *)addrs);
 }
 
-/* One late response, as on a busy machine, is no reason to advise a restart. */
+/* One late response, as on a busy machine, is no reason to advise a restart. The console waits only
+ * briefly, because it must report a hang within five seconds and will soon ask again anyway. */
 static void ask_hung_daemons_again(struct rpc *rpc, struct status *s, uint32_t deadline_ms) {
     for (size_t i = 0; i < s->daemon_count; i++)
         if (s->daemons[i].contact == STATUS_HUNG)
             s->daemons[i].err = TC_OK;
-    request_health(rpc, s, deadline_ms);
+    request_health(rpc, s, s->is_console ? deadline_ms / 3 : deadline_ms);
     for (size_t i = 0; i < s->daemon_count; i++)
         if (s->daemons[i].report)
             s->daemons[i].contact = STATUS_RUNNING;
