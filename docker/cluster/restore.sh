@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The off-site copy, the restore and the drill.
 # A restore begins a new history, which needs a new copy. The copies are therefore numbered: LOCATION/1, LOCATION/2 and so on.
+# The number never decreases, because a new LOCATION may be another name for the old one.
 
 has_copy() { [[ $(setting TERCET_COPY none) != none ]]; }
 archive_url() { echo "${TERCET_ARCHIVE:-$(setting TERCET_ARCHIVE dir:/archive)}"; }
@@ -124,8 +125,10 @@ prepare_production_restore() { # image or nothing
 # Empty nodes must find the restored one, or they would bootstrap a new cluster.
 start_restored() {
   echo "Starting the cluster."
-  if has_copy; then record_copy "$(setting TERCET_COPY)" $(($(setting TERCET_COPY_NUMBER) + 1)); fi
-  if is_production; then install_files; fi
+  if is_production; then
+    record_copy "$(setting TERCET_COPY none)" $(($(setting TERCET_COPY_NUMBER 1) + 1))
+    install_files
+  fi
   quietly compose up -d storage-a memds-a memds-b router-a
   wait_until_ready router-a
   start_all

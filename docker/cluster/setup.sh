@@ -104,7 +104,7 @@ enable_service() { quietly compose up --no-start --no-deps --no-recreate "$1" &&
 
 record_setup_options() {
   [[ -z $host ]] || record TERCET_HOSTS "$host" TERCET_PUBLISH_ADDRESS "$(setting TERCET_PUBLISH_ADDRESS 0.0.0.0)"
-  [[ -z $copy || $copy == "$(setting TERCET_COPY)" ]] || record_copy "$copy" 1
+  [[ -z $copy || $copy == "$(setting TERCET_COPY)" ]] || record_copy "$copy" "$(setting TERCET_COPY_NUMBER 1)"
   [[ -z $monitoring ]] || enable_service prometheus
   if [[ $monitoring == grafana ]]; then
     record TERCET_GRAFANA_PASSWORD "$(setting TERCET_GRAFANA_PASSWORD "$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')")"

@@ -113,6 +113,12 @@ class ClusterScript(unittest.TestCase):
         self.shell("docker/cluster.sh upgrade new", STATE="healthy")
         self.assertIn("already runs this image", self.shell("docker/cluster.sh upgrade new", 1, STATE="healthy"))
 
+    def test_another_name_for_the_copy_keeps_its_number(self):
+        self.write("bin/docker", MOCK + '[ "$1" != run ] || echo baseline\n')
+        self.write("docker/.env", SETTINGS + "TERCET_COPY_NUMBER=2\n")
+        self.shell('docker/cluster.sh setup --copy none && docker/cluster.sh setup --copy "$PWD/"')
+        self.assertIn("TERCET_ARCHIVE_COPY=dir:/copy/2\n", (self.clone / "docker/.env").read_text())
+
     def test_missing_secrets_are_not_replaced(self):
         shutil.rmtree(self.clone / "docker/production")
         for command in ("setup", "apply", "restore", "certificates renew"):
