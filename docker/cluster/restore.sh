@@ -114,6 +114,7 @@ prepare_production_restore() { # image or nothing
   if [[ $1 ]]; then
     tag=$(pin_image "$1")
     require_current_tools "$tag"
+    TERCET_TOOLS_TAG=$tag check_other_volumes_are_empty # a refused restore must not change the image
     record TERCET_TAG "$tag" TERCET_TOOLS_TAG "$tag" TERCET_PREVIOUS_TAG '' TERCET_BASELINE ''
   fi
   for tag in "$(setting TERCET_TAG)" "$(setting TERCET_TOOLS_TAG)"; do

@@ -119,6 +119,11 @@ class ClusterScript(unittest.TestCase):
         self.shell('docker/cluster.sh setup --copy none && docker/cluster.sh setup --copy "$PWD/"')
         self.assertIn("TERCET_ARCHIVE_COPY=dir:/copy/2\n", (self.clone / "docker/.env").read_text())
 
+    def test_a_refused_restore_keeps_the_image(self):
+        self.write("bin/docker", MOCK + 'case $* in "image inspect"*) echo sha256:2 ;; *--help) echo baseline ;; *find*) echo /volumes/storage-b/a ;; esac\n')
+        self.assertIn("nothing was restored", self.shell("docker/cluster.sh restore --image new", 1))
+        self.assertEqual((self.clone / "docker/.env").read_text(), SETTINGS)
+
     def test_missing_secrets_are_not_replaced(self):
         shutil.rmtree(self.clone / "docker/production")
         for command in ("setup", "apply", "restore", "certificates renew"):
