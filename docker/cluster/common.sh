@@ -46,9 +46,19 @@ exec_compose() {
   exec "${program[@]}" -f "$docker_directory/${TERCET_COMPOSE_FILE:-docker-compose.yml}" -p "$project" "$@"
 }
 
-# Prints a field of each container, running or not.
+# Ends the script even from a command substitution whose status is ignored, as in `for x in $(...)`.
+abort() {
+  kill -USR1 $$
+  fail "$@"
+}
+trap 'exit 1' USR1
+
+# Prints a field of each container, running or not. An error must never look like an empty list.
 list_containers() { # format, further options of `docker ps`
-  docker ps -a --filter "label=com.docker.compose.project=$project" --filter label=com.docker.compose.oneoff=False --format "$@" | sort -u
+  local list
+  list=$(docker ps -a --filter "label=com.docker.compose.project=$project" --filter label=com.docker.compose.oneoff=False --format "$@") ||
+    abort "cannot list the containers. Check the Docker engine, and run this command again"
+  [[ -z $list ]] || sort -u <<<"$list"
 }
 
 containers_of() { list_containers '{{.Names}}' --filter "label=com.docker.compose.service=$1" "${@:2}"; }

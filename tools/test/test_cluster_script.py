@@ -124,6 +124,15 @@ class ClusterScript(unittest.TestCase):
         self.assertIn("nothing was restored", self.shell("docker/cluster.sh restore --image new", 1))
         self.assertEqual((self.clone / "docker/.env").read_text(), SETTINGS)
 
+    def test_a_failed_listing_is_not_an_empty_cluster(self):
+        targets = self.write("docker/production/targets/daemons.yml", "old\n")
+        self.write("docker/.env", SETTINGS + "TERCET_PREVIOUS_TAG=:pinned-0\nTERCET_PREVIOUS_LEVEL=4\n")
+        self.write("bin/docker", MOCK + UPGRADE_MOCK)
+        for command in ("apply", "certificates renew", "rollback", "upgrade new", "restore"):
+            self.assertIn("cannot list the containers", self.shell(f"docker/cluster.sh {command}", 1, FAILING="ps -a"))
+        self.assertNotIn("up -d", self.calls.read_text())
+        self.assertEqual(targets.read_text(), "old\n")
+
     def test_missing_secrets_are_not_replaced(self):
         shutil.rmtree(self.clone / "docker/production")
         for command in ("setup", "apply", "restore", "certificates renew"):
