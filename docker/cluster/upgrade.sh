@@ -34,12 +34,10 @@ fail_rollback() {
     "'docker/compose.sh up -d', which replaces the remaining services together and interrupts requests"
 }
 
-# What `rollback` would have returned to before this run began an upgrade.
-earlier_tag='' earlier_level=''
-
+# An upgrade that did not finish leaves the one before it to be rolled back.
 finish_rollback() {
   start_all
-  record TERCET_PREVIOUS_TAG "$earlier_tag" TERCET_PREVIOUS_LEVEL "$earlier_level"
+  record TERCET_PREVIOUS_TAG "$(setting TERCET_EARLIER_TAG)" TERCET_PREVIOUS_LEVEL "$(setting TERCET_EARLIER_LEVEL)" TERCET_EARLIER_TAG ''
   echo "The cluster runs $(recorded_version) again."
   warn_of_manual_copy
 }
@@ -70,8 +68,8 @@ begin_upgrade() { # tag, baseline
   [[ $1 != "$(setting TERCET_TAG)" ]] || return 0
   runs_recorded_image "$(daemon_services | xargs)" || fail "an earlier upgrade or rollback is unfinished. Repeat it, or run 'docker/cluster.sh rollback'"
   level=$(format_levels | tail -n +2 | sort -n | tail -n 1)
-  earlier_tag=$(setting TERCET_PREVIOUS_TAG) earlier_level=$(setting TERCET_PREVIOUS_LEVEL)
-  record TERCET_PREVIOUS_TAG "$(setting TERCET_TAG)" TERCET_PREVIOUS_LEVEL "$level" TERCET_TAG "$1" TERCET_BASELINE "$2"
+  record TERCET_EARLIER_TAG "$(setting TERCET_PREVIOUS_TAG)" TERCET_EARLIER_LEVEL "$(setting TERCET_PREVIOUS_LEVEL)" \
+    TERCET_PREVIOUS_TAG "$(setting TERCET_TAG)" TERCET_PREVIOUS_LEVEL "$level" TERCET_TAG "$1" TERCET_BASELINE "$2"
 }
 
 command_upgrade() {
@@ -109,7 +107,7 @@ command_upgrade() {
   done
   if has_current_tools "$tag"; then record TERCET_TOOLS_TAG "$tag"; fi
   start_all
-  record TERCET_BASELINE ''
+  record TERCET_BASELINE '' TERCET_EARLIER_TAG ''
   echo "The cluster runs $(recorded_version). You can roll back until 'docker/cluster.sh tercet upgrade finalize'."
   warn_of_manual_copy
 }

@@ -102,6 +102,8 @@ class ClusterScript(unittest.TestCase):
         self.write("docker/.env", SETTINGS + "TERCET_PREVIOUS_TAG=:pinned-0\nTERCET_PREVIOUS_LEVEL=4\n")
         running = self.write("running", ":pinned-1\n")
         self.shell("docker/cluster.sh upgrade new", 1, STATE="healthy", FAILING="--baseline")
+        self.shell("VICTIM=$$ exec docker/cluster.sh upgrade new", -signal.SIGTERM, STATE="healthy")
+        self.shell("flock docker true; docker/cluster.sh upgrade new", 1, STATE="degraded")
         self.assertEqual(running.read_text(), ":pinned-1\n")
         self.shell("docker/cluster.sh rollback")
         self.assertEqual(running.read_text(), ":pinned-0\n")
