@@ -134,6 +134,7 @@ def test_merges_elections_and_healing_are_recorded(cluster):
 def test_both_commands_work_in_an_outage_and_the_history_outlives_all_daemons(cluster):
     nodes = {d["node"] for d in cluster.ps()}
     cluster.one("stop", "router-b")
+    expect_event(cluster, "restart", "The daemon stopped.", node="router-b")
     before = events(cluster)
     assert {e["node"] for e in before if e["kind"] == "version"} == nodes
     assert [e["text"] for e in before if e["node"] == "router-b"][-1] == "The daemon stopped."
