@@ -8,6 +8,7 @@
 
 enum {
     BAD_REQUESTS_MIN = 3, /* fewer say nothing about a rate */
+    NEW_ROUTER_S = 25,    /* the longest period of a rate, and the time to become ready */
     TABLE_FAILING_PPM_MAX = 100,
     GLOBAL_TABLE_FAILING_PPM_MAX = 10,
 };
@@ -113,18 +114,29 @@ size_t status__failing_routers(struct status *s, const struct status_daemon *can
     return failing.count;
 }
 
+bool status__has_new_router(const struct status *s) {
+    for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++)
+        if (d->report && status__has_role(d, "router") &&
+            samples_value(d->report->metrics, "process_start_time_seconds") >
+                s->now_s - NEW_ROUTER_S)
+            return true;
+    return false;
+}
+
 /* The load balancer is to blame only while some router works. */
 static void check_probes(struct status *s, const struct status_daemon *d) {
     static const struct status_advice
         direct = {"TercetCanaryFails", "Check the canary's log for the routers and their errors.",
                   FAILING_REQUESTS},
+        restarted = {"TercetCanaryFails", "Run `tercet status` again in 20 seconds.",
+                     FAILING_REQUESTS},
         balanced = {"TercetLoadBalancerFails",
                     "Check that the load balancer runs and reaches the routers.", FAILING_REQUESTS};
     const struct status__probes routers = status__probes(d, STATUS__ROUTER_PROBES, "");
     const char *text = d->report->metrics;
     struct status__names checked = {0};
     check_rate(s, d, routers.failed, routers.failed + routers.ok, 0.05,
-               "probes of the routers failed", &direct);
+               "probes of the routers failed", status__has_new_router(s) ? &restarted : &direct);
     for (struct sample one; routers.ok > 0 && samples_next(&text, STATUS__BALANCER_PROBES, &one);) {
         const char *label = describe(s, one, "address=\"{address}\"");
         const size_t count = checked.count;

@@ -114,6 +114,16 @@ static void a_dead_machine_is_one_cause_and_hides_no_other(void **state) {
            "storage-c*");
 }
 
+static void probes_from_before_a_restart_are_not_blamed_on_working_routers(void **state) {
+    (void)state;
+    report("canary-*", PROBES("a", "unreachable") PROBES("a", "ok"));
+    report("router-a", "process_start_time_seconds 995");
+    EXPECT(STATUS_UNKNOWN, "*while a router was down.", "canary-a, *");
+    assert_matches(status.diagnosis.causes[0].action, "Run `*status*` again*");
+    report("router-a", "process_start_time_seconds 900");
+    EXPECT(STATUS_UNKNOWN, "*probes of working routers have failed.", "canary-a, *");
+}
+
 static void the_largest_dead_part_is_named(void **state) {
     (void)state;
     add("storage", "b2", 4);
@@ -297,6 +307,7 @@ int main(void) {
         TEST(stopped_nodes_come_before_a_hung_one),
         TEST(no_restart_is_advised_without_the_root_key),
         TEST(a_global_table_has_a_stricter_objective),
+        TEST(probes_from_before_a_restart_are_not_blamed_on_working_routers),
         TEST(commands_fit_the_deployment),
     };
     return cmocka_run_group_tests_name("diagnosis", tests, NULL, NULL);
