@@ -45,7 +45,8 @@ static void checksum_nested(struct sums *s, const ProtobufCMessage *message);
 /* ---- the fields that are covered
  *
  * Daemons of different releases must compute the same values, so these functions must never change.
- * Covering another field requires a second checksum field. */
+ * Covering another field requires a second checksum field, unless that field is absent below some
+ * format level and then adds nothing. */
 
 static void checksum_part(struct sums *s, const Tercet__Pb__TxnPart *m) {
     add_number(s, m->table_id);
@@ -60,6 +61,29 @@ static void checksum_position(struct sums *s, const Tercet__Pb__GroupPosition *m
     add_number(s, m->generation);
     add_number(s, m->index);
     add_number(s, m->time_ns);
+}
+
+static void checksum_search(struct sums *s, const Tercet__Pb__VectorSearch *m) {
+    if (m == NULL)
+        return;
+    add_bytes(s, m->vector);
+    add_number(s, m->wants_vectors != 0);
+    for (size_t i = 0; i < m->n_filter; i++) {
+        add_number(s, m->filter[i]->op);
+        add_number(s, m->filter[i]->attribute);
+        for (size_t k = 0; k < m->filter[i]->n_values; k++)
+            add_bytes(s, m->filter[i]->values[k]);
+    }
+}
+
+static void checksum_hit(struct sums *s, const Tercet__Pb__SearchHit *m) {
+    uint64_t bits = 0;
+    if (m->distance != 0) /* a negative zero is not packed, and arrives as a positive one */
+        memcpy(&bits, &m->distance, sizeof bits);
+    add_bytes(s, m->key);
+    add_number(s, bits);
+    add_bytes(s, m->item);
+    add_bytes(s, m->vector);
 }
 
 static void checksum_item_request(struct sums *s, const void *message) {
@@ -98,6 +122,7 @@ static void checksum_range_request(struct sums *s, const void *message) {
     add_number(s, m->auxiliary != 0);
     add_number(s, m->fetch != 0);
     add_number(s, m->index_id);
+    checksum_search(s, m->search);
     add_address(s, m->group_id);
     add_address(s, m->epoch);
 }
@@ -113,6 +138,8 @@ static void checksum_range_reply(struct sums *s, const void *message) {
     add_number(s, m->at_end != 0);
     add_bytes(s, m->position);
     add_bytes(s, m->previous_key);
+    for (size_t i = 0; i < m->n_hits; i++)
+        checksum_hit(s, m->hits[i]);
 }
 
 static void checksum_index_request(struct sums *s, const void *message) {

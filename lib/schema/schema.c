@@ -51,6 +51,24 @@ static enum index_projection projection_of(const Tercet__Pb__IndexDescriptor *x)
     return INDEX_ALL;
 }
 
+_Static_assert((int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_COSINE == INDEX_COSINE &&
+                   (int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_EUCLIDEAN == INDEX_EUCLIDEAN &&
+                   (int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_DOT_PRODUCT == INDEX_DOT_PRODUCT,
+               "records and schemas number the distance functions alike");
+
+static bool add_vector(struct index_schema *s, const Tercet__Pb__VectorDefinition *v,
+                       struct index_vector *ret) {
+    *ret = (struct index_vector){.attribute = proto_slice(v->attribute),
+                                 .dimensions = v->dimensions,
+                                 .distance = (enum index_distance)v->distance,
+                                 .filter_at = s->filter_count,
+                                 .filter_count = v->n_filters};
+    bool ok = v->dimensions > 0 && v->n_filters <= INDEX_SCHEMA_FILTERS_MAX - s->filter_count;
+    for (size_t i = 0; ok && i < v->n_filters; i++)
+        ok = convert_key_attr(v->filters[i], &s->filters[s->filter_count++]);
+    return ok;
+}
+
 static bool add_index(struct index_schema *s, const Tercet__Pb__IndexDescriptor *x) {
     if (s->def_count == INDEX_DEFS_MAX || x->id == 0 || x->id > UINT8_MAX ||
         x->n_attributes > INDEX_ATTRIBUTES_MAX - s->attribute_count)
@@ -67,7 +85,7 @@ static bool add_index(struct index_schema *s, const Tercet__Pb__IndexDescriptor 
         s->attributes[s->attribute_count++] = proto_slice(x->attributes[i]);
     return convert_key_attrs(x->hash_keys, x->n_hash_keys, def->hash, &def->hash_count) &&
            convert_key_attrs(x->range_keys, x->n_range_keys, def->range, &def->range_count) &&
-           def->hash_count > 0;
+           (x->vector ? add_vector(s, x->vector, &def->vector) : def->hash_count > 0);
 }
 
 bool schema_has_index(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__IndexDescriptor *x) {
@@ -122,9 +140,10 @@ tc_err schema_append_table(const Tercet__Pb__TableDescriptor *d, struct tc_buf *
     return index_schema_encode(&s, out);
 }
 
-tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out) {
+tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d,
+                           const Tercet__Pb__IndexDescriptor *index, struct tc_buf *out) {
     struct index_schema s;
-    if (!init_schema_keys(d, INDEX_GLOBAL, &s))
+    if (!init_schema_keys(d, INDEX_GLOBAL, &s) || (index->vector && !add_index(&s, index)))
         return TC_EINVAL;
     s.version = 1; /* an index's schema never changes */
     return index_schema_encode(&s, out);

@@ -3,6 +3,7 @@
  * The schema of a table's groups lists all local indexes and the global indexes that are not being
  * deleted. A global index added to an existing table is listed once its backfill starts. The schema
  * of a global index's groups holds only the table's key and the fact that they store an index.
+ * That of a vector index also holds its definition.
  *
  * The functions do no I/O and keep no state. The names in a schema point into the table record.
  */
@@ -26,8 +27,11 @@ TC_MUST_USE tc_err schema_of_index(const Tercet__Pb__TableDescriptor *d,
 /* Append the encoded schema for the table's groups. Appends nothing if the table has never had an
  * index, a TTL attribute or a capture. */
 TC_MUST_USE tc_err schema_append_table(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out);
-/* Append the encoded schema for the groups of one of the table's global indexes. */
-TC_MUST_USE tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d, struct tc_buf *out);
+/* Append the encoded schema for the groups of one of the table's global indexes. A vector index
+ * must have its table id. */
+TC_MUST_USE tc_err schema_append_index(const Tercet__Pb__TableDescriptor *d,
+                                       const Tercet__Pb__IndexDescriptor *index,
+                                       struct tc_buf *out);
 
 /* Append the storage key of an item of the table.
  *    Errors   TC_EINVAL  a key attribute is missing, or has the wrong type or an invalid size */

@@ -43,6 +43,7 @@ enum {
     FORMAT_LEVEL_STREAM_JOURNAL = 4, /* see services/streams/serve/journal.h */
     FORMAT_LEVEL_STREAM_TAGS = 4,
     FORMAT_LEVEL_TOMBSTONES = 4, /* an older tercet-streams assumes the groups are gone */
+    FORMAT_LEVEL_VECTOR_INDEXES = 4,
 
     FORMAT_LEVEL_NEWEST = 4, /* that this build reads */
 };

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/reader.h"
 #include "core/index/index_aux.h"
+#include "core/index/index_vector.h"
 #include "core/item/capacity.h"
 #include "core/number/number.h"
 
@@ -46,10 +47,10 @@ static void add_mutation(struct derivation *d, enum entry_op op, struct tc_slice
 static tc_err view_of(struct derivation *d, const struct index_def *def, struct tc_slice item,
                       uint64_t item_bytes, struct tc_buf *row, struct view *ret) {
     *ret = (struct view){0};
-    if (item.len == 0 || !index_row_key(def, item, d->w->key, &d->buf))
+    if (item.len == 0 || !index_row_key(d->s, def, item, d->w->key, &d->buf))
         return TC_OK;
     TC_TRY(copy_to_scratch(d, &ret->key));
-    if (def->projection == INDEX_ALL) {
+    if (index_row_is_item(def)) {
         ret->row = item;
         ret->bytes = item_bytes;
         return TC_OK;
@@ -64,18 +65,24 @@ static uint64_t size_of(struct tc_slice item, uint64_t known_bytes) {
     return known_bytes == 0 && item.len > 0 ? item_size_bytes(item) : known_bytes;
 }
 
-static uint32_t units_of(uint64_t bytes) {
-    return bytes ? (uint32_t)capacity_units(bytes, CAPACITY_WRITE_BYTES) : 0;
+static uint32_t units_of(const struct index_def *def, uint64_t bytes) {
+    if (bytes == 0)
+        return 0;
+    if (index_is_vector(def))
+        return bytes > INDEX_VECTOR_CHARGE_BYTES_MIN ? (uint32_t)bytes
+                                                     : INDEX_VECTOR_CHARGE_BYTES_MIN;
+    return (uint32_t)capacity_units(bytes, CAPACITY_WRITE_BYTES);
 }
 
 /* A row that keeps its key is charged by the larger of its old and new size. A row whose key
  * changes is charged as a delete and a put. */
-static void charge_index_units(struct derivation *d, uint8_t id, const struct view *before,
-                               const struct view *after) {
+static void charge_index_units(struct derivation *d, const struct index_def *def,
+                               const struct view *before, const struct view *after) {
     const uint64_t was = before->bytes, is = after->bytes;
     const bool moved = !tc_slice_eq(before->key, after->key);
-    const uint32_t units = moved ? units_of(was) + units_of(is) : units_of(was > is ? was : is);
-    d->out->units[d->out->unit_count++] = (struct index_units){id, units};
+    const uint32_t units =
+        moved ? units_of(def, was) + units_of(def, is) : units_of(def, was > is ? was : is);
+    d->out->units[d->out->unit_count++] = (struct index_units){def->id, units};
 }
 
 static tc_err change_local(struct derivation *d, const struct view *before,
@@ -113,7 +120,7 @@ static tc_err derive_index(struct derivation *d, const struct index_def *def) {
         return TC_OK;
     before.bytes = size_of(before.row, before.bytes);
     after.bytes = size_of(after.row, after.bytes);
-    charge_index_units(d, def->id, &before, &after);
+    charge_index_units(d, def, &before, &after);
     if (def->global)
         return change_global(d, def->id, &before, &after);
     return change_local(d, &before, &after);

@@ -3,17 +3,27 @@
 
 #include "base/name_text.h"
 #include "core/index/index_range.h"
+#include "core/index/index_vector.h"
 #include "core/key/key.h"
+#include "core/number/number_float.h"
+
+#define INVALID "One or more parameter values were invalid"
+
+/* Get an attribute of the item, unless `kept` has the same value. */
+static bool get_changed(struct tc_slice item, struct tc_slice kept, struct tc_slice name,
+                        struct item_value *ret) {
+    struct item_value before;
+    return item_get(item, name, ret) && !(kept.len && item_get(kept, name, &before) &&
+                                          tc_slice_eq(ret->encoded, before.encoded));
+}
 
 /* Check one key attribute and add its length to *bytes. A missing attribute is valid, because
  * indexes are sparse. */
 static enum index_fault_kind attr_fault(struct tc_slice item, struct tc_slice kept,
                                         const struct index_attr *attr, size_t *bytes,
                                         enum item_type *ret_type) {
-    struct item_value v, before;
-    if (!item_get(item, attr->name, &v))
-        return INDEX_FAULT_NONE;
-    if (kept.len && item_get(kept, attr->name, &before) && tc_slice_eq(v.encoded, before.encoded))
+    struct item_value v;
+    if (!get_changed(item, kept, attr->name, &v))
         return INDEX_FAULT_NONE;
     *ret_type = v.type;
     if (v.type != attr->type)
@@ -38,6 +48,24 @@ static bool attrs_check(struct tc_slice item, struct tc_slice kept, const struct
     return true;
 }
 
+bool index__vector_attrs_check(const struct index_schema *s, const struct index_def *def,
+                               struct tc_slice item, struct tc_slice kept,
+                               struct index_fault *ret) {
+    struct item_value v;
+    if (get_changed(item, kept, def->vector.attribute, &v) &&
+        !index_vector_check(v, def->vector.dimensions, ret))
+        return false;
+    for (size_t i = 0; i < def->vector.filter_count; i++) {
+        const struct index_attr *attr = &s->filters[def->vector.filter_at + i];
+        if (get_changed(item, kept, attr->name, &v) && v.type != attr->type) {
+            *ret = (struct index_fault){
+                .kind = INDEX_FAULT_TYPE, .def = def, .attr = attr, .type = v.type};
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool are_sound(struct tc_slice item, const struct index_attr *attrs, size_t count) {
     struct item_value v;
     for (size_t i = 0; i < count; i++)
@@ -57,13 +85,16 @@ static bool are_unchanged(struct tc_slice item, struct tc_slice kept,
 }
 
 /* Reject valid key attributes whose row key is too long, unless the item already had them. */
-static bool length_check(const struct index_def *d, struct tc_slice item, struct tc_slice kept,
-                         struct tc_slice base_key, struct index_fault *ret) {
+static bool length_check(const struct index_schema *s, const struct index_def *d,
+                         struct tc_slice item, struct tc_slice kept, struct tc_slice base_key,
+                         struct index_fault *ret) {
     struct tc_buf key = {0};
+    if (index_is_vector(d))
+        return true; /* a single key attribute always fits */
     if (kept.len && are_unchanged(item, kept, d->hash, d->hash_count) &&
         are_unchanged(item, kept, d->range, d->range_count))
         return true;
-    const bool fits = index_row_key(d, item, base_key, &key) ||
+    const bool fits = index_row_key(s, d, item, base_key, &key) ||
                       !are_sound(item, d->hash, d->hash_count) ||
                       !are_sound(item, d->range, d->range_count);
     tc_buf_deinit(&key);
@@ -84,7 +115,7 @@ static bool size_check(const struct index_schema *s, const struct index_def *d,
     if (d->global || 2 * item_bytes <= ITEM_BYTES_MAX)
         return true;
     bool fits = true;
-    if (index_row_key(d, item, base_key, &key)) {
+    if (index_row_key(s, d, item, base_key, &key)) {
         index_row_item(s, d, item, &row);
         fits = item_bytes + item_size_bytes(tc_buf_slice(&row)) <= ITEM_BYTES_MAX;
     }
@@ -101,7 +132,8 @@ static bool keys_check(const struct index_schema *s, struct tc_slice item, struc
     for (size_t i = 0; i < s->def_count; i++) {
         const struct index_def *d = &s->defs[i];
         struct index_fault f = {.def = d};
-        if ((!attrs_check(item, kept, d->hash, d->hash_count, KEY_HASH_BYTES_MAX, &f) ||
+        if (((index_is_vector(d) && !index__vector_attrs_check(s, d, item, kept, &f)) ||
+             !attrs_check(item, kept, d->hash, d->hash_count, KEY_HASH_BYTES_MAX, &f) ||
              !attrs_check(item, kept, d->range, d->range_count, KEY_RANGE_BYTES_MAX, &f)) &&
             (ret->kind == INDEX_FAULT_NONE || tc_slice_cmp(d->name, ret->def->name) < 0))
             *ret = f;
@@ -118,17 +150,40 @@ bool index_item_check(const struct index_schema *s, struct tc_slice item, struct
     for (size_t i = 0; i < s->def_count; i++) {
         const struct index_def *d = &s->defs[i];
         ret_fault->def = d;
-        if (!length_check(d, item, kept, base_key, ret_fault) ||
+        if (!length_check(s, d, item, kept, base_key, ret_fault) ||
             !size_check(s, d, item, item_bytes, base_key, ret_fault))
             return false;
     }
     return true;
 }
 
+static void text_vector(const struct index_fault *f, struct tc_buf *out) {
+    const bool is_number = f->kind == INDEX_FAULT_VECTOR_ELEMENT && f->value.type == ITEM_N;
+    const char *what = f->kind == INDEX_FAULT_VECTOR_SIZE ? "size" : is_number ? "value" : "type";
+    tc_buf_printf(out, INVALID ". Invalid %s for parameter %s", what,
+                  tc_name_text(f->def->vector.attribute).text);
+    if (f->kind == INDEX_FAULT_VECTOR_TYPE) {
+        tc_buf_append_str(out, ", Expected: 32-bit floating point number list");
+    } else if (f->kind == INDEX_FAULT_VECTOR_SIZE) {
+        tc_buf_printf(out, ", Expected: %u, Actual: %zu", f->def->vector.dimensions,
+                      (size_t)item_value_count(f->value));
+    } else if (is_number) {
+        tc_buf_printf(out, "[%zu], Value: ", f->position);
+        number_append_scientific(out, f->value.body);
+        tc_buf_append_str(out, " is outside valid range [-3.4028235E38, 3.4028235E38].");
+    } else {
+        tc_buf_printf(out, "[%zu], Expected: 32-bit floating point number, Actual: %s.",
+                      f->position, item_type_name(f->value.type));
+    }
+    tc_buf_printf(out, " IndexName: %.*s", TC_SLICE_ARGS(f->def->name));
+}
+
 static void text_type(const struct index_fault *f, struct tc_buf *out) {
     tc_buf_printf(out,
-                  "One or more parameter values were invalid: Type mismatch for Index Key "
-                  "%s Expected: %s Actual: %s IndexName: %.*s",
+                  index_is_vector(f->def) ? INVALID
+                      ". Attribute '%s' type mismatch. Expected: %s, Actual: %s. IndexName: %.*s"
+                                          : INVALID
+                      ": Type mismatch for Index Key %s Expected: %s Actual: %s IndexName: %.*s",
                   tc_name_text(f->attr->name).text, item_type_name(f->attr->type),
                   item_type_name(f->type), TC_SLICE_ARGS(f->def->name));
 }
@@ -156,8 +211,8 @@ static void text_long(const struct index_fault *f, bool updated, size_t bytes_ma
                                "beyond allowed size limits");
     else
         tc_buf_printf(out,
-                      "One or more parameter values were invalid: Size limit exceeded for Index "
-                      "Key %s Actual Size: %zu bytes Max Size: %zu bytes IndexName: %.*s",
+                      INVALID ": Size limit exceeded for Index "
+                              "Key %s Actual Size: %zu bytes Max Size: %zu bytes IndexName: %.*s",
                       tc_name_text(f->attr->name).text, f->bytes, bytes_max,
                       TC_SLICE_ARGS(f->def->name));
 }
@@ -182,10 +237,15 @@ void index_fault_text(const struct index_fault *fault, bool updated, struct tc_b
         tc_buf_append_str(out, updated ? "Item size to update has exceeded the maximum allowed size"
                                        : "Item size has exceeded the maximum allowed size");
         break;
+    case INDEX_FAULT_VECTOR_TYPE:
+    case INDEX_FAULT_VECTOR_SIZE:
+    case INDEX_FAULT_VECTOR_ELEMENT:
+        text_vector(fault, out);
+        break;
     case INDEX_FAULT_KEY_LONG:
         tc_buf_printf(out,
-                      "One or more parameter values were invalid: the keys of table and index "
-                      "contain too many zero bytes. IndexName: %.*s",
+                      INVALID ": the keys of table and index "
+                              "contain too many zero bytes. IndexName: %.*s",
                       TC_SLICE_ARGS(fault->def->name));
         break;
     }

@@ -12,10 +12,13 @@
  *            | only if not zero: timing
  *    timing  u64 TTL offset in s (two's complement) | u8 TTL paused | varint index lag in ms
  *    attr    u8 type (S 1, N 2, B 3) | lenbytes name
- *    index   u8 id | u8 flags (1 global) | u8 projection | varint table id | lenbytes name
- *            | u8 hash count | attr* | u8 range count | attr* | u8 attribute count | lenbytes*
+ *    index   u8 id | u8 flags (1 global, 3 vector) | u8 projection | varint table id
+ *            | lenbytes name | u8 hash count | attr* | u8 range count | attr*
+ *            | u8 attribute count | lenbytes* | only in a vector index: vector
+ *    vector  lenbytes attribute | varint dimensions | u8 distance | u8 filter count | attr*
  *
- * Limits, as in DynamoDB: 5 local indexes, 20 global indexes, 100 projected attributes in total.
+ * Limits, as in DynamoDB: 5 local, 20 global and 5 vector indexes, and 100 projected attributes in
+ * total.
  */
 #ifndef TC_CORE_INDEX_INDEX_H
 #define TC_CORE_INDEX_INDEX_H
@@ -25,13 +28,17 @@
 
 enum {
     INDEX_LOCAL_MAX = 5,
-    INDEX_GLOBAL_MAX = 20,
-    INDEX_DEFS_MAX = INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX,
+    INDEX_GLOBAL_MAX = 20, /* not counting the vector indexes */
+    INDEX_VECTOR_MAX = 5,
+    INDEX_DEFS_MAX = INDEX_LOCAL_MAX + INDEX_GLOBAL_MAX + INDEX_VECTOR_MAX,
+    INDEX_DIMENSIONS_MAX = 4096,
+    INDEX_FILTERS_MAX = 18, /* of one vector index */
+    INDEX_SCHEMA_FILTERS_MAX = INDEX_VECTOR_MAX * INDEX_FILTERS_MAX,
     INDEX_KEY_ATTRS_MAX = API_INDEX_KEY_ATTRS_MAX, /* hash attributes; the same for range */
     INDEX_CAPTURES_MAX = 4,
     INDEX_ATTRIBUTES_MAX = 100,
     INDEX_NAME_BYTES_MAX = API_NAME_BYTES_MAX,
-    INDEX_SCHEMA_BYTES_MAX = 96 * 1024,
+    INDEX_SCHEMA_BYTES_MAX = 136 * 1024,
     INDEX_KEY_BYTES_MAX = 5180, /* a row key; fits in the B-tree even with an expiry time prefix */
     INDEX_VERSION_SIZE_BYTES = 8, /* what the version adds to item_size_bytes of a row */
 };
@@ -52,6 +59,21 @@ struct index_attr {
     enum item_type type; /* ITEM_S, ITEM_N, ITEM_B */
 };
 
+enum index_distance {
+    INDEX_COSINE = 0,
+    INDEX_EUCLIDEAN = 1,
+    INDEX_DOT_PRODUCT = 2,
+};
+
+/* A vector index is a global index with at most one hash attribute and no range attribute. */
+struct index_vector {
+    struct tc_slice attribute;
+    uint32_t dimensions; /* 0 unless this is a vector index */
+    enum index_distance distance;
+    size_t filter_at; /* schema.filters[filter_at ..] */
+    size_t filter_count;
+};
+
 struct index_def {
     uint8_t id; /* from 1, unique in the table; a dropped index's ID can be reused */
     bool global;
@@ -64,7 +86,16 @@ struct index_def {
     enum index_projection projection;
     size_t attribute_at; /* INCLUDE: schema.attributes[attribute_at ..] */
     size_t attribute_count;
+    struct index_vector vector;
 };
+
+static inline bool index_is_vector(const struct index_def *def) {
+    return def->vector.dimensions > 0;
+}
+/* Return true if index_row_item would only copy the item. */
+static inline bool index_row_is_item(const struct index_def *def) {
+    return def->projection == INDEX_ALL && !index_is_vector(def);
+}
 
 /* A reader of the group's changes, such as the table's stream (core/stream/capture.h). */
 struct index_capture {
@@ -108,6 +139,8 @@ struct index_schema {
     size_t def_count;
     struct tc_slice attributes[INDEX_ATTRIBUTES_MAX];
     size_t attribute_count; /* the projected attributes of all defs, concatenated */
+    struct index_attr filters[INDEX_SCHEMA_FILTERS_MAX];
+    size_t filter_count; /* the filter attributes of all vector indexes, concatenated */
     struct index_capture captures[INDEX_CAPTURES_MAX];
     size_t capture_count;
     struct index_test_timing test_timing;
@@ -127,16 +160,22 @@ bool index_schema_has_local(const struct index_schema *s);
 bool index_schema_has_global(const struct index_schema *s);
 /* Return the index with this ID, or NULL. */
 const struct index_def *index_schema_find(const struct index_schema *s, uint8_t id);
+/* Return the vector index whose rows a group with this schema holds, or NULL. `s` may be NULL. */
+static inline const struct index_def *index_schema_own_vector(const struct index_schema *s) {
+    const bool has = s && s->kind == INDEX_GLOBAL && s->def_count == 1;
+    return has && index_is_vector(&s->defs[0]) ? &s->defs[0] : NULL;
+}
 
 /* ---- rows */
 
 /* Append the storage key of the item's row in an index. Returns false and appends nothing if the
  * item has no row in the index. That happens when a key attribute is missing, empty, too long or of
- * the wrong type.
+ * the wrong type, when the vector is missing or invalid, and when a filter has the wrong type.
  *    base_key   the item's storage key in the table */
-bool index_row_key(const struct index_def *def, struct tc_slice item, struct tc_slice base_key,
-                   struct tc_buf *out);
-/* Append the index row: the projected attributes, plus the keys of the table and the index. */
+bool index_row_key(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
+                   struct tc_slice base_key, struct tc_buf *out);
+/* Append the row of an item that has one: the projected attributes, plus the keys of the table and
+ * the index. The row of a vector index also has the filter attributes and the packed vector. */
 void index_row_item(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
                     struct tc_buf *out);
 /* Append the table's storage key for an item or index row. Returns false and appends nothing if a
@@ -173,6 +212,9 @@ enum index_fault_kind {
     INDEX_FAULT_RANGE_LONG, /* range attributes together over 1024 bytes */
     INDEX_FAULT_KEY_LONG,   /* after escaping zero bytes, the row key is too long for the B-tree */
     INDEX_FAULT_ITEM_LONG,  /* item and its row in a local index together over ITEM_BYTES_MAX */
+    INDEX_FAULT_VECTOR_TYPE,
+    INDEX_FAULT_VECTOR_SIZE,
+    INDEX_FAULT_VECTOR_ELEMENT, /* not a number, or beyond the range of a float */
 };
 
 struct index_fault {
@@ -182,6 +224,8 @@ struct index_fault {
     enum item_type type; /* the attribute's actual type */
     /* length faults: total size of the attributes up to and including `attr` */
     size_t bytes;
+    struct item_value value; /* vector faults: the vector or its element; points into the item */
+    size_t position;         /* of that element */
 };
 
 /* Return true if the item may be written to the table. Otherwise ret_fault gives the reason.

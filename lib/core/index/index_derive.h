@@ -42,7 +42,7 @@ struct index_write {
 
 struct index_units {
     uint8_t id;
-    uint32_t units; /* at least 1 */
+    uint32_t units; /* at least 1; bytes for a vector index */
 };
 
 struct index_derived {

@@ -18,5 +18,8 @@ void index__append_escaped_open(struct tc_buf *out, struct item_value v);
 /* Append hash | kind | escaped partition key, taken from base_key. Returns false if base_key is
  * invalid. */
 bool index__append_home(struct tc_buf *out, struct tc_slice base_key, uint8_t kind);
+/* Check the vector and the filter attributes of a vector index, like index_item_check. */
+bool index__vector_attrs_check(const struct index_schema *s, const struct index_def *def,
+                               struct tc_slice item, struct tc_slice kept, struct index_fault *ret);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "core/index/index_range.h"
+#include "core/index/index_vector.h"
 #include "core/key/key.h"
 
 enum {
@@ -78,7 +79,10 @@ static bool append_row_key(const struct index_def *def, struct tc_slice item,
         !take_values(item, def->hash, def->hash_count, KEY_HASH_BYTES_MAX, hash) ||
         !take_values(item, def->range, def->range_count, KEY_RANGE_BYTES_MAX, range))
         return false;
-    index_append_hash(def, hash, out);
+    if (def->hash_count > 0)
+        index_append_hash(def, hash, out);
+    else
+        tc_buf_append(out, base_key.data, INDEX__HASH_BYTES);
     for (size_t i = 0; i < def->range_count; i++)
         index_append_range(range[i], out);
     /* A local row's key already contains the item's hash and partition key. */
@@ -86,10 +90,19 @@ static bool append_row_key(const struct index_def *def, struct tc_slice item,
     return out->len - from <= INDEX_KEY_BYTES_MAX;
 }
 
-bool index_row_key(const struct index_def *def, struct tc_slice item, struct tc_slice base_key,
-                   struct tc_buf *out) {
+static bool has_valid_vector(const struct index_schema *s, const struct index_def *def,
+                             struct tc_slice item) {
+    struct item_value v;
+    struct index_fault fault;
+    return item_get(item, def->vector.attribute, &v) &&
+           index__vector_attrs_check(s, def, item, TC_SLICE_EMPTY, &fault);
+}
+
+bool index_row_key(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
+                   struct tc_slice base_key, struct tc_buf *out) {
     const size_t before = out->len;
-    if (append_row_key(def, item, base_key, out))
+    if ((!index_is_vector(def) || has_valid_vector(s, def, item)) &&
+        append_row_key(def, item, base_key, out))
         return true;
     out->len = before;
     return false;
@@ -111,7 +124,8 @@ bool index_base_key(const struct index_schema *s, struct tc_slice item, struct t
 
 /* ---- projection */
 
-_Static_assert(2 + 2 * INDEX_KEY_ATTRS_MAX + INDEX_ATTRIBUTES_MAX < 0x80,
+_Static_assert(2 + 2 * INDEX_KEY_ATTRS_MAX + INDEX_ATTRIBUTES_MAX < 0x80 &&
+                   4 + INDEX_FILTERS_MAX + INDEX_ATTRIBUTES_MAX < 0x80,
                "the number of projected attributes is a varint of one byte");
 
 static bool has_attr_named(const struct index_attr *attrs, size_t count, struct tc_slice name) {
@@ -125,7 +139,8 @@ static bool is_projected(const struct index_schema *s, const struct index_def *d
                          struct tc_slice name) {
     if (tc_slice_eq(name, s->hash.name) || (s->has_range && tc_slice_eq(name, s->range.name)) ||
         has_attr_named(d->hash, d->hash_count, name) ||
-        has_attr_named(d->range, d->range_count, name))
+        has_attr_named(d->range, d->range_count, name) ||
+        has_attr_named(s->filters + d->vector.filter_at, d->vector.filter_count, name))
         return true;
     for (size_t i = 0; i < d->attribute_count; i++)
         if (tc_slice_eq(s->attributes[d->attribute_at + i], name))
@@ -133,22 +148,35 @@ static bool is_projected(const struct index_schema *s, const struct index_def *d
     return false;
 }
 
+static void append_packed_vector(struct item_value list, struct tc_buf *out) {
+    tc_buf_append_u8(out, ITEM_B);
+    tc_buf_append_varint(out, item_value_count(list) * INDEX_VECTOR_ELEMENT_BYTES);
+    index_vector_pack(list, out);
+}
+
 void index_row_item(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
                     struct tc_buf *out) {
-    if (def->projection == INDEX_ALL) {
+    if (index_row_is_item(def)) {
         tc_buf_append_slice(out, item);
         return;
     }
     struct tc_slice name;
     struct item_value v;
+    struct item_iter it = item_iter(item);
+    const bool takes_all = def->projection == INDEX_ALL;
     const size_t count_at = out->len;
-    tc_buf_append_u8(out, 0);
-    for (struct item_iter it = item_iter(item); item_next(&it, &name, &v);) {
-        if (!is_projected(s, def, name))
+    tc_buf_append_varint(out, takes_all ? it.left : 0);
+    while (item_next(&it, &name, &v)) {
+        const bool is_vector = index_is_vector(def) && tc_slice_eq(name, def->vector.attribute);
+        if (!takes_all && !is_vector && !is_projected(s, def, name))
             continue;
-        out->data[count_at]++;
+        if (!takes_all)
+            out->data[count_at]++;
         tc_buf_append_varint(out, name.len);
         tc_buf_append_slice(out, name);
-        tc_buf_append_slice(out, v.encoded);
+        if (is_vector)
+            append_packed_vector(v, out);
+        else
+            tc_buf_append_slice(out, v.encoded);
     }
 }

@@ -7,6 +7,7 @@
 enum {
     LAYOUT = 1,
     FLAG_GLOBAL = 1,
+    FLAG_VECTOR = 2,
 };
 
 /* ---- validation */
@@ -24,7 +25,7 @@ static bool attr_same(const struct index_attr *a, const struct index_attr *b) {
 }
 
 static bool keys_ok(const struct index_schema *s, const struct index_def *d) {
-    if (d->hash_count == 0 || d->hash_count > INDEX_KEY_ATTRS_MAX ||
+    if ((d->hash_count == 0 && !index_is_vector(d)) || d->hash_count > INDEX_KEY_ATTRS_MAX ||
         d->range_count > INDEX_KEY_ATTRS_MAX)
         return false;
     for (size_t i = 0; i < d->hash_count; i++)
@@ -53,20 +54,38 @@ static bool projection_ok(const struct index_schema *s, const struct index_def *
     return true;
 }
 
+static bool vector_ok(const struct index_schema *s, const struct index_def *d, size_t filter_at) {
+    const struct index_vector *v = &d->vector;
+    if (!index_is_vector(d))
+        return v->filter_count == 0;
+    if (!d->global || d->hash_count > 1 || d->range_count > 0 || !name_ok(v->attribute) ||
+        v->dimensions > INDEX_DIMENSIONS_MAX || v->distance > INDEX_DOT_PRODUCT ||
+        v->filter_at != filter_at || v->filter_count > INDEX_FILTERS_MAX ||
+        v->filter_count > s->filter_count - filter_at)
+        return false;
+    for (size_t i = 0; i < v->filter_count; i++)
+        if (!attr_ok(&s->filters[filter_at + i]))
+            return false;
+    return true;
+}
+
 static bool defs_ok(const struct index_schema *s) {
-    size_t attributes = 0, locals = 0;
+    size_t attributes = 0, filters = 0, locals = 0, vectors = 0;
     bool used[UINT8_MAX + 1] = {false};
     for (size_t i = 0; i < s->def_count; i++) {
         const struct index_def *d = &s->defs[i];
         if (d->id == 0 || used[d->id] || d->name.len > INDEX_NAME_BYTES_MAX || !keys_ok(s, d) ||
-            !projection_ok(s, d, attributes))
+            !projection_ok(s, d, attributes) || !vector_ok(s, d, filters))
             return false;
         used[d->id] = true;
         attributes += d->attribute_count;
+        filters += d->vector.filter_count;
         locals += !d->global;
+        vectors += index_is_vector(d);
     }
-    return attributes == s->attribute_count && locals <= INDEX_LOCAL_MAX &&
-           s->def_count - locals <= INDEX_GLOBAL_MAX;
+    return attributes == s->attribute_count && filters == s->filter_count &&
+           locals <= INDEX_LOCAL_MAX && vectors <= INDEX_VECTOR_MAX &&
+           s->def_count - locals - vectors <= INDEX_GLOBAL_MAX;
 }
 
 static bool captures_ok(const struct index_schema *s) {
@@ -93,7 +112,8 @@ static bool schema_ok(const struct index_schema *s) {
     return s->version > 0 && (s->kind == INDEX_TABLE || s->kind == INDEX_GLOBAL) &&
            attr_ok(&s->hash) && (!s->has_range || attr_ok(&s->range)) &&
            s->ttl.len <= INDEX_NAME_BYTES_MAX && s->def_count <= INDEX_DEFS_MAX &&
-           s->attribute_count <= INDEX_ATTRIBUTES_MAX && defs_ok(s) && captures_ok(s) &&
+           s->attribute_count <= INDEX_ATTRIBUTES_MAX &&
+           s->filter_count <= INDEX_SCHEMA_FILTERS_MAX && defs_ok(s) && captures_ok(s) &&
            timing_ok(s);
 }
 
@@ -112,7 +132,7 @@ static void put_attrs(struct tc_buf *out, const struct index_attr *attrs, size_t
 
 static void put_def(struct tc_buf *out, const struct index_schema *s, const struct index_def *d) {
     tc_buf_append_u8(out, d->id);
-    tc_buf_append_u8(out, d->global ? FLAG_GLOBAL : 0);
+    tc_buf_append_u8(out, (d->global ? FLAG_GLOBAL : 0) | (index_is_vector(d) ? FLAG_VECTOR : 0));
     tc_buf_append_u8(out, (uint8_t)d->projection);
     tc_buf_append_varint(out, d->table_id);
     tc_buf_append_lenbytes(out, d->name);
@@ -121,6 +141,12 @@ static void put_def(struct tc_buf *out, const struct index_schema *s, const stru
     tc_buf_append_u8(out, (uint8_t)d->attribute_count);
     for (size_t i = 0; i < d->attribute_count; i++)
         tc_buf_append_lenbytes(out, s->attributes[d->attribute_at + i]);
+    if (!index_is_vector(d))
+        return;
+    tc_buf_append_lenbytes(out, d->vector.attribute);
+    tc_buf_append_varint(out, d->vector.dimensions);
+    tc_buf_append_u8(out, (uint8_t)d->vector.distance);
+    put_attrs(out, s->filters + d->vector.filter_at, d->vector.filter_count);
 }
 
 tc_err index_schema_encode(const struct index_schema *s, struct tc_buf *out) {
@@ -168,10 +194,25 @@ static size_t take_attrs(struct tc_reader *r, struct index_attr *ret) {
     return count;
 }
 
+static bool take_vector(struct tc_reader *r, struct index_schema *s, struct index_vector *v) {
+    v->attribute = tc_reader_lenbytes(r);
+    const uint64_t dimensions = tc_reader_varint(r);
+    v->dimensions = (uint32_t)dimensions;
+    v->distance = (enum index_distance)tc_reader_u8(r);
+    v->filter_at = s->filter_count;
+    v->filter_count = tc_reader_u8(r);
+    if (dimensions == 0 || dimensions > INDEX_DIMENSIONS_MAX ||
+        v->filter_count > INDEX_SCHEMA_FILTERS_MAX - s->filter_count)
+        return false;
+    for (size_t i = 0; i < v->filter_count; i++)
+        take_attr(r, &s->filters[s->filter_count++]);
+    return true;
+}
+
 static bool take_def(struct tc_reader *r, struct index_schema *s, struct index_def *d) {
     d->id = tc_reader_u8(r);
     const uint8_t flags = tc_reader_u8(r);
-    d->global = flags == FLAG_GLOBAL;
+    d->global = flags & FLAG_GLOBAL;
     d->projection = (enum index_projection)tc_reader_u8(r);
     d->table_id = tc_reader_varint(r);
     d->name = tc_reader_lenbytes(r);
@@ -179,11 +220,12 @@ static bool take_def(struct tc_reader *r, struct index_schema *s, struct index_d
     d->range_count = take_attrs(r, d->range);
     d->attribute_count = tc_reader_u8(r);
     d->attribute_at = s->attribute_count;
-    if (flags > FLAG_GLOBAL || d->attribute_count > INDEX_ATTRIBUTES_MAX - s->attribute_count)
+    if (flags > (FLAG_GLOBAL | FLAG_VECTOR) ||
+        d->attribute_count > INDEX_ATTRIBUTES_MAX - s->attribute_count)
         return false;
     for (size_t i = 0; i < d->attribute_count; i++)
         s->attributes[s->attribute_count++] = tc_reader_lenbytes(r);
-    return tc_reader_ok(r);
+    return (!(flags & FLAG_VECTOR) || take_vector(r, s, &d->vector)) && tc_reader_ok(r);
 }
 
 /* Decode the fields that precede the indexes. */

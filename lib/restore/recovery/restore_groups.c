@@ -355,13 +355,15 @@ bool restore_groups_restore_table(struct restore_groups *r, const Tercet__Pb__Ta
     bool complete =
         err == TC_OK && restore_partitions(r, d->name, d->group_ids, d->n_group_ids, &schema);
     r->counts = false;
-    tc_buf_clear(&schema);
-    if (err == TC_OK)
-        err = schema_append_index(d, &schema);
     for (size_t i = 0; i < d->n_indexes && err == TC_OK; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
+        if (x->n_group_ids == 0)
+            continue;
+        tc_buf_clear(&schema);
+        err = schema_append_index(d, x, &schema);
         r->is_young = is_young(r, d, x);
-        complete &= restore_partitions(r, d->name, x->group_ids, x->n_group_ids, &schema);
+        complete &=
+            err == TC_OK && restore_partitions(r, d->name, x->group_ids, x->n_group_ids, &schema);
     }
     r->is_young = false;
     tc_buf_deinit(&schema);

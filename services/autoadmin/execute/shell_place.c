@@ -129,7 +129,7 @@ static tc_err place_batch(struct placing *g, const Tercet__Pb__IndexDescriptor *
                       .count = (uint32_t)(x ? x->n_group_ids : d->n_group_ids)};
     const uint32_t provisioned =
         model_provisioned_per_group(d, x ? x->rcu : d->rcu, x ? x->wcu : d->wcu, run.count);
-    tc_err err = x ? schema_append_index(d, &run.schema) : schema_append_table(d, &run.schema);
+    tc_err err = x ? schema_append_index(d, x, &run.schema) : schema_append_table(d, &run.schema);
     for (uint32_t i = 0, placed = 0; err == TC_OK && i < run.count && placed < PLAN_PLACE_BATCH;
          i++) {
         if (!plan_is_unplaced(&g->v->snapshot, run.table_id + 1 + i))

@@ -10,7 +10,7 @@
 #include "shell_observe_private.h"
 
 enum {
-    GROUPS_PER_CALL = 256,
+    GROUPS_PER_CALL = 192,
     /* A schema, two boundaries and a median, with spare room for groups with a split or locks. */
     REPORT_BYTES_MAX = INDEX_SCHEMA_BYTES_MAX + 5 * INDEX_KEY_BYTES_MAX,
 };

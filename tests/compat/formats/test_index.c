@@ -152,7 +152,7 @@ static void test_global_row(void **state) {
     struct tc_buf item = {0}, base = {0}, key = {0}, row = {0}, versioned = {0}, file = {0};
     make_item(&item);
     assert_true(index_base_key(&s, tc_buf_slice(&item), &base));
-    assert_true(index_row_key(&s.defs[1], tc_buf_slice(&item), tc_buf_slice(&base), &key));
+    assert_true(index_row_key(&s, &s.defs[1], tc_buf_slice(&item), tc_buf_slice(&base), &key));
     golden_same("index/index-row-key-v1", tc_buf_slice(&key));
     index_row_item(&s, &s.defs[1], tc_buf_slice(&item), &row);
     index_version_put(tc_buf_slice(&row), 0x1122334455667788u, &versioned);
@@ -167,6 +167,37 @@ static void test_global_row(void **state) {
     tc_buf_deinit(&row);
     tc_buf_deinit(&versioned);
     tc_buf_deinit(&file);
+}
+
+static void test_vector_index(void **state) {
+    (void)state;
+    static const char *const elements[] = {"0", "-0.1", "16777217", "1e-45", "3.4028235e38"};
+    const struct index_schema s = {.version = 1,
+                                   .kind = INDEX_GLOBAL,
+                                   .hash = {S("pk"), ITEM_S},
+                                   .defs = {{.id = 3,
+                                             .global = true,
+                                             .table_id = 5000,
+                                             .name = S("near"),
+                                             .projection = INDEX_KEYS_ONLY,
+                                             .vector = {S("v"), 5, INDEX_EUCLIDEAN, 0, 1}}},
+                                   .def_count = 1,
+                                   .filters = {{S("f"), ITEM_N}},
+                                   .filter_count = 1};
+    struct tc_buf schema = {0}, list = {0}, item = {0}, row = {0};
+    OK(index_schema_encode(&s, &schema));
+    golden_same("index/index-schema-vector-v1", tc_buf_slice(&schema));
+    for (size_t i = 0; i < 5; i++)
+        OK(item_put_number(&list, tc_slice_str(elements[i])));
+    tc_buf_append_slice(&item, S("\2\2pk\1\1a\1v")); /* pk = "a", and the name v */
+    item_put_container(&item, ITEM_L, 5, tc_buf_slice(&list));
+    OK(item_check(tc_buf_slice(&item)));
+    index_row_item(&s, &s.defs[0], tc_buf_slice(&item), &row);
+    golden_same("index/index-row-vector-v1", tc_buf_slice(&row));
+    tc_buf_deinit(&schema);
+    tc_buf_deinit(&list);
+    tc_buf_deinit(&item);
+    tc_buf_deinit(&row);
 }
 
 static void test_outbox(void **state) {
@@ -252,13 +283,10 @@ static void test_stamp(void **state) {
 
 int index_formats(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_schema),
-        cmocka_unit_test(test_rows),
-        cmocka_unit_test(test_global_row),
-        cmocka_unit_test(test_outbox),
-        cmocka_unit_test(test_backfill),
-        cmocka_unit_test(test_stamp),
-        cmocka_unit_test(test_schema_with_timing),
+        cmocka_unit_test(test_schema),     cmocka_unit_test(test_rows),
+        cmocka_unit_test(test_global_row), cmocka_unit_test(test_vector_index),
+        cmocka_unit_test(test_outbox),     cmocka_unit_test(test_backfill),
+        cmocka_unit_test(test_stamp),      cmocka_unit_test(test_schema_with_timing),
     };
     return cmocka_run_group_tests_name("index", tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ static void check_round_trip(const struct index_schema *s, const struct index_de
                              struct tc_slice key) {
     struct tc_buf base = {0}, row = {0}, again = {0};
     bool encoded = index_base_key(s, key, &base) &&
-                   (def == NULL || index_row_key(def, key, tc_buf_slice(&base), &row));
+                   (def == NULL || index_row_key(s, def, key, tc_buf_slice(&base), &row));
     if (key.len < SHORT_BYTES) {
         TC_ASSERT(encoded);
         TC_ASSERT(index_position_decode(s, def, tc_buf_slice(def ? &row : &base), &again) == TC_OK);

@@ -78,14 +78,14 @@ void catalog_allow_captures(const char *kinesis_arn) {
 }
 
 /* Every table that the router has accepted must have a schema that storage accepts. */
-static uint64_t create_group(const Tercet__Pb__TableDescriptor *d, bool index) {
+static void create_group(Tercet__Pb__TableDescriptor *d, Tercet__Pb__IndexDescriptor *index) {
     struct tc_buf schema = {0};
-    tc_err err = index ? schema_append_index(d, &schema) : schema_append_table(d, &schema);
+    const uint64_t table_id = 1000 + table_count++;
+    *(index ? &index->table_id : &d->table_id) = table_id;
+    tc_err err = index ? schema_append_index(d, index, &schema) : schema_append_table(d, &schema);
     TC_ASSERT(err == TC_OK);
-    uint64_t table_id = 1000 + table_count++;
     node_create_group(table_id, tc_buf_slice(&schema));
     tc_buf_deinit(&schema);
-    return table_id;
 }
 
 static void activate_table(Tercet__Pb__TableDescriptor *d) {
@@ -94,9 +94,9 @@ static void activate_table(Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++) {
         d->indexes[i]->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
         if (d->indexes[i]->global)
-            d->indexes[i]->table_id = create_group(d, /* index= */ true);
+            create_group(d, d->indexes[i]);
     }
-    d->table_id = create_group(d, /* index= */ false);
+    create_group(d, /* index= */ NULL);
     d->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
     store_record(d);
 }

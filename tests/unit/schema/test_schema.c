@@ -79,7 +79,7 @@ static void a_record_becomes_a_schema(void **state) {
     assert_true(tc_slice_eq(s.ttl, TC_SLICE_LIT("gone_at")));
     assert_int_equal(s.ttl_tag, 99);
     tc_buf_clear(&bytes);
-    assert_int_equal(schema_append_index(&d, &bytes), TC_OK);
+    assert_int_equal(schema_append_index(&d, d.indexes[1], &bytes), TC_OK);
     assert_int_equal(index_schema_decode(tc_buf_slice(&bytes), &s), TC_OK);
     assert_int_equal(s.kind, INDEX_GLOBAL);
     assert_int_equal(s.def_count, 0);

@@ -87,7 +87,7 @@ static void add_index_units(struct global_op *op, struct index_units cost) {
     const struct index_def *def = index_schema_find(op->r->data.schema, cost.id);
     Tercet__Pb__GroupReply *reply = &op->reply;
     size_t i = 0;
-    if (!def->global)
+    if (!def->global || index_is_vector(def))
         return;
     while (i < reply->n_index_units && reply->index_units[i]->table_id != def->table_id)
         i++;

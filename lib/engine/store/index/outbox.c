@@ -187,9 +187,9 @@ void store__outbox_add_row(struct delivery *d, const struct index_schema *schema
                            struct tc_slice base_key, uint64_t version, struct tc_buf *ret_key) {
     struct tc_buf row = {0};
     tc_buf_clear(ret_key);
-    if (item.len == 0 || !index_row_key(def, item, base_key, ret_key))
+    if (item.len == 0 || !index_row_key(schema, def, item, base_key, ret_key))
         return;
-    if (def->projection != INDEX_ALL) {
+    if (!index_row_is_item(def)) {
         index_row_item(schema, def, item, &row);
         item = tc_buf_slice(&row);
     }

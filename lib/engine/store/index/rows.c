@@ -1,12 +1,15 @@
 #include "engine/store/index/rows.h"
 
 #include "base/assert.h"
+#include "base/minmax.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/reader.h"
 #include "core/entry/entry.h"
 #include "core/index/index.h"
 #include "core/index/index_aux.h"
+#include "core/index/index_vector.h"
+#include "core/item/capacity.h"
 #include "engine/store/group/apply.h"
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
@@ -167,7 +170,19 @@ static tc_err process_row(struct rows_op *op, const Tercet__Pb__IndexRow *row, s
 
 /* ---- the whole request */
 
+/* A vector index is limited by bytes, and its rows are not rounded up to whole units. */
+static void charge_vector_rows(struct rows_op *op) {
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < op->size_count; i++)
+        bytes += max_u64(op->sizes[i], INDEX_VECTOR_CHARGE_BYTES_MIN);
+    store__admit_charge_write(op->r, bytes * CAPACITY_WRITE_BYTES / INDEX_VECTOR_WRITE_UNIT_BYTES);
+}
+
 static void charge_rows(struct rows_op *op) {
+    if (index_schema_own_vector(op->r->data.schema)) {
+        charge_vector_rows(op);
+        return;
+    }
     for (size_t i = 0; i < op->size_count; i++)
         store__admit_charge_write(op->r, op->sizes[i]);
 }

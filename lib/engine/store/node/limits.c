@@ -16,9 +16,10 @@ enum {
     OUTBOX_ROW_BYTES = INDEX_OUTBOX_KEYS_MAX * FRAMED_KEY_BYTES,
     OUTBOX_BATCH_BYTES = STORE_OUTBOX_ITEMS_MAX * FRAMED_KEY_BYTES,
     OUTCOME_ROW_BYTES = (1 + TXN_PARTS_MAX) * FRAMED_KEY_BYTES,
-    /* The names of the indexes and of their key attributes, the projected attributes, the table's
-     * key attributes and its TTL attribute. */
-    SCHEMA_NAMES = INDEX_DEFS_MAX * (1 + 2 * INDEX_KEY_ATTRS_MAX) + INDEX_ATTRIBUTES_MAX + 3,
+    /* The names of the indexes and of their key or vector attributes, the projected and filter
+     * attributes, the table's key attributes and its TTL attribute. */
+    SCHEMA_NAMES = INDEX_DEFS_MAX * (1 + 2 * INDEX_KEY_ATTRS_MAX) + INDEX_ATTRIBUTES_MAX +
+                   INDEX_SCHEMA_FILTERS_MAX + 3,
     /* An item and its row in each local index share ITEM_BYTES_MAX. */
     ITEM_AND_LOCAL_ROWS_BYTES = (1 + INDEX_LOCAL_MAX) * (ITEM_BYTES_MAX / 2),
     ITEM_MUTATIONS = INDEX_MUTATIONS_MAX + 3, /* with the item, its version row and its lock */
@@ -35,7 +36,8 @@ FITS((API_NAME_BYTES_MAX + FRAMING_BYTES) * SCHEMA_NAMES, INDEX_SCHEMA_BYTES_MAX
      "a schema with the longest names");
 FITS(INDEX_SCHEMA_BYTES_MAX + 2 * FRAMED_KEY_BYTES, ITEM_BYTES_MAX / 2,
      "a partition record, with room for its members");
-FITS(INDEX_GLOBAL_MAX, INDEX_OUTBOX_KEYS_MAX, "a write that changes the key of every index");
+FITS(INDEX_GLOBAL_MAX + INDEX_VECTOR_MAX, INDEX_OUTBOX_KEYS_MAX,
+     "a write that changes the key of every index");
 FITS(OUTBOX_ROW_BYTES, INDEX_OUTBOX_BYTES_MAX, "a full outbox row");
 
 /* ---- log entries

@@ -9,7 +9,8 @@
 #include "engine/store/replica/schema.h"
 
 enum {
-    /* Room for the keys of one write, including an outbox row that names every global index. */
+    /* Room for the keys of one write, including an outbox row that names every global index.
+     * The keys of vector indexes are counted separately. */
     KEYS_RESERVE_BYTES = 192 << 10,
     REPLICATED_BYTES_MAX = PAXOS_BODY_BYTES_MAX - KEYS_RESERVE_BYTES,
 };
@@ -98,15 +99,16 @@ static bool fits_in_other_regions(const struct replica *r, const struct index_wr
     const struct index_schema *s = r->data.schema;
     struct tc_buf key = {0}, row = {0};
     size_t bytes = w->new_item.len;
-    if ((1 + INDEX_LOCAL_MAX) * bytes <= REPLICATED_BYTES_MAX ||
+    if ((1 + INDEX_LOCAL_MAX) * bytes + (size_t)INDEX_VECTOR_MAX * BTREE_KEY_BYTES_MAX <=
+            REPLICATED_BYTES_MAX ||
         store__replication_newest(r).phase == GLOBAL_REGIONAL)
         return true;
     for (size_t i = 0; i < s->def_count; i++) {
         tc_buf_clear(&key);
         tc_buf_clear(&row);
-        if (!s->defs[i].global && index_row_key(&s->defs[i], w->new_item, w->key, &key))
+        if (!s->defs[i].global && index_row_key(s, &s->defs[i], w->new_item, w->key, &key))
             index_row_item(s, &s->defs[i], w->new_item, &row);
-        bytes += row.len;
+        bytes += index_is_vector(&s->defs[i]) ? BTREE_KEY_BYTES_MAX : row.len;
     }
     tc_buf_deinit(&key);
     tc_buf_deinit(&row);

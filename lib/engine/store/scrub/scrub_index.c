@@ -16,7 +16,8 @@
 enum {
     LOOKS_MAX = 2000, /* items or rows per page */
     BYTES_MAX = 4 << 20,
-    KEYS_MAX = 2000, /* listed keys of the requested bucket */
+    VECTOR_BYTES_MAX = 512 << 10, /* converting numbers is far slower than hashing them */
+    KEYS_MAX = 2000,              /* listed keys of the requested bucket */
 };
 
 struct sums {
@@ -44,7 +45,7 @@ static void add_row(struct sums *s, struct tc_slice key, struct tc_slice row) {
 static void add_item(struct sums *s, const struct index_schema *schema, const struct index_def *def,
                      struct tc_slice key, struct tc_slice item) {
     struct tc_buf row_key = {0}, row = {0};
-    if (index_row_key(def, item, key, &row_key)) {
+    if (index_row_key(schema, def, item, key, &row_key)) {
         index_row_item(schema, def, item, &row);
         add_row(s, tc_buf_slice(&row_key), tc_buf_slice(&row));
     }
@@ -67,6 +68,7 @@ static tc_err scan_page(struct replica *r, const struct index_def *def, struct t
     struct lsm_cursor c;
     struct store_span span = {.after = after};
     struct tc_slice value;
+    const uint64_t bytes_max = def && index_is_vector(def) ? VECTOR_BYTES_MAX : BYTES_MAX;
     uint64_t bytes = 0;
     lsm_cursor_init(&c, r->tree);
     tc_err err = store__span_first(&span, &c);
@@ -81,7 +83,7 @@ static tc_err scan_page(struct replica *r, const struct index_def *def, struct t
         bytes += value.len;
         tc_buf_clear(ret_next);
         tc_buf_append_slice(ret_next, tc_buf_slice(&c.key));
-        if (looks + 1 >= LOOKS_MAX || bytes >= BYTES_MAX)
+        if (looks + 1 >= LOOKS_MAX || bytes >= bytes_max)
             break;
         err = store__span_next(&span, &c);
     }

@@ -240,7 +240,7 @@ bool exec__index_start_key(const struct exec_index *x, struct tc_slice key, stru
     struct tc_buf base = {0};
     tc_buf_clear(out);
     bool fits = index_base_key(&x->schema, key, &base) &&
-                index_row_key(x->def, key, tc_buf_slice(&base), out);
+                index_row_key(&x->schema, x->def, key, tc_buf_slice(&base), out);
     tc_buf_deinit(&base);
     return fits;
 }

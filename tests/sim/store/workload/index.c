@@ -40,14 +40,15 @@ static void schema_of(struct world *w, enum index_schema_kind kind, struct tc_bu
 static void row_key(const struct world_group *base, uint32_t key, char letter, struct tc_buf *out) {
     struct tc_buf item = {0}, pk = {0}, g = {0};
     struct item_builder b = {0};
-    struct index_def def = index_definition();
+    const struct index_schema s = {.defs = {index_definition()}, .def_count = 1};
     item_put_string(&pk, tc_slice_str(base->names[key]));
     item_put_string(&g, tc_slice(&letter, 1));
     item_builder_add(&b, TC_SLICE_LIT("pk"), tc_buf_slice(&pk));
     item_builder_add(&b, TC_SLICE_LIT("g"), tc_buf_slice(&g));
     tc_err err = item_builder_finish(&b, &item);
     TC_ASSERT(err == TC_OK);
-    bool has = index_row_key(&def, tc_buf_slice(&item), tc_buf_slice(&base->keys[key]), out);
+    bool has =
+        index_row_key(&s, &s.defs[0], tc_buf_slice(&item), tc_buf_slice(&base->keys[key]), out);
     TC_ASSERT(has);
     item_builder_deinit(&b);
     tc_buf_deinit(&item);

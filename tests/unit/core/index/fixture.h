@@ -21,5 +21,6 @@ int range_tests(void);
 int aux_tests(void);
 int derive_tests(void);
 int position_tests(void);
+int vector_tests(void);
 
 #endif

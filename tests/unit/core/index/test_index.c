@@ -178,14 +178,14 @@ static void a_row_needs_every_key_attribute_with_its_type(void **state) {
     for (size_t i = 0; i < sizeof without / sizeof *without; i++) {
         const struct tc_slice item = item_of(&t, without[i]);
         base_key_of(&s, item, &base);
-        assert_false(index_row_key(&s.defs[1], item, tc_buf_slice(&base), &key));
+        assert_false(index_row_key(&s, &s.defs[1], item, tc_buf_slice(&base), &key));
         assert_int_equal(key.len, 0);
     }
     const struct tc_slice item =
         item_of(&t, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"N\":\"1\"},\"g\":{\"S\":\"q\"},"
                     "\"h\":{\"N\":\"1\"},\"x\":{\"S\":\"yes\"},\"y\":{\"S\":\"no\"}}");
     base_key_of(&s, item, &base);
-    assert_true(index_row_key(&s.defs[1], item, tc_buf_slice(&base), &key));
+    assert_true(index_row_key(&s, &s.defs[1], item, tc_buf_slice(&base), &key));
     assert_int_equal(index_key_kind(tc_buf_slice(&key)), INDEX_KIND_ITEM);
     struct tc_buf row = {0};
     index_row_item(&s, &s.defs[1], item, &row);
@@ -205,7 +205,7 @@ static void a_local_row_is_stored_with_its_item_collection(void **state) {
     const struct tc_slice item =
         item_of(&t, "{\"pk\":{\"S\":\"a\"},\"sk\":{\"N\":\"1\"},\"l\":{\"N\":\"5\"}}");
     base_key_of(&s, item, &base);
-    assert_true(index_row_key(&s.defs[0], item, tc_buf_slice(&base), &key));
+    assert_true(index_row_key(&s, &s.defs[0], item, tc_buf_slice(&base), &key));
     assert_memory_equal(key.data, base.data, 8);
     assert_int_equal(index_key_kind(tc_buf_slice(&key)), INDEX_KIND_LOCAL);
     assert_true(tc_slice_eq(index_key_owner(tc_buf_slice(&key)), tc_buf_slice(&key)));
@@ -242,7 +242,7 @@ static void long_keys_are_made_unique_by_a_hash(void **state) {
     assert_int_equal(item_builder_finish(&b, &item), TC_OK);
     item_builder_deinit(&b);
     base_key_of(&s, tc_buf_slice(&item), &base);
-    assert_true(index_row_key(&s.defs[1], tc_buf_slice(&item), tc_buf_slice(&base), &key));
+    assert_true(index_row_key(&s, &s.defs[1], tc_buf_slice(&item), tc_buf_slice(&base), &key));
     assert_int_equal(key.len, 8 + 1 + 2 * KEY_HASH_BYTES_MAX + 2 + 1 + 16);
     struct index_fault fault;
     assert_true(
@@ -296,5 +296,6 @@ int main(void) {
     failed += aux_tests();
     failed += derive_tests();
     failed += position_tests();
+    failed += vector_tests();
     return failed;
 }

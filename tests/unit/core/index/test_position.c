@@ -83,7 +83,8 @@ static void check_round_trip(unsigned seed) {
         s.defs[0] = random_index(&k, !s.has_range || seed % 3 == 1);
     assert_int_equal(item_builder_finish(&k.item, &key), TC_OK);
     base_key_of(&s, tc_buf_slice(&key), &base);
-    assert_true(def == NULL || index_row_key(def, tc_buf_slice(&key), tc_buf_slice(&base), &row));
+    assert_true(def == NULL ||
+                index_row_key(&s, def, tc_buf_slice(&key), tc_buf_slice(&base), &row));
     if (!decodes_to(&s, def, def ? &row : &base, tc_buf_slice(&key)))
         fail_msg("the key of seed %u does not round-trip", seed);
     item_builder_deinit(&k.item);

@@ -60,7 +60,7 @@ static void number_ranges_hold_what_they_say(const struct index_schema *s,
         const struct tc_slice item = item_of(&t, json);
         struct tc_buf base = {0}, key = {0};
         base_key_of(s, item, &base);
-        assert_true(index_row_key(def, item, tc_buf_slice(&base), &key));
+        assert_true(index_row_key(s, def, item, tc_buf_slice(&base), &key));
         for (int how = INDEX_ANY; how < INDEX_BEGINS_WITH; how++) {
             for (int at = -3; at <= 3; at++) {
                 struct tc_buf start = {0}, end = {0};

@@ -1,0 +1,58 @@
+#include "core/index/index_vector.h"
+
+#include "base/assert.h"
+#include "core/item/item_cursor.h"
+#include "core/number/number_float.h"
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+               "a packed vector is an array of this machine's floats");
+
+/* Take the next element of a list if it is a number. This is much faster than item_next. */
+static inline bool take_number(struct item_cursor *c, struct tc_slice *ret_number) {
+    return c->at != c->end && *c->at++ == ITEM_N && item_take_lenbytes(c, ret_number) == TC_OK;
+}
+
+static bool fail(enum index_fault_kind kind, struct item_value value, struct index_fault *ret) {
+    ret->kind = kind;
+    ret->value = value;
+    return false;
+}
+
+bool index_vector_check(struct item_value list, uint32_t dimensions,
+                        struct index_fault *ret_fault) {
+    if (list.type != ITEM_L)
+        return fail(INDEX_FAULT_VECTOR_TYPE, list, ret_fault);
+    const struct item_iter elements = item_value_iter(list);
+    if (elements.left != dimensions)
+        return fail(INDEX_FAULT_VECTOR_SIZE, list, ret_fault);
+    struct item_cursor c = item_cursor(elements.rest);
+    struct tc_slice number;
+    for (uint32_t i = 0; i < dimensions; i++) {
+        const struct tc_slice rest = tc_slice(c.at, item_cursor_left(&c));
+        if (take_number(&c, &number) && number_fits_float(number))
+            continue;
+        ret_fault->position = i;
+        return fail(INDEX_FAULT_VECTOR_ELEMENT, item_value_at(rest), ret_fault);
+    }
+    return true;
+}
+
+void index_vector_pack(struct item_value list, struct tc_buf *out) {
+    const struct item_iter elements = item_value_iter(list);
+    struct item_cursor c = item_cursor(elements.rest);
+    struct tc_slice number;
+    uint8_t *to = tc_buf_extend(out, elements.left * INDEX_VECTOR_ELEMENT_BYTES);
+    for (size_t i = 0; i < elements.left; i++) {
+        const bool is_number = take_number(&c, &number);
+        TC_ASSERT(is_number);
+        const uint32_t element = number_float_bits(number);
+        memcpy(to + i * sizeof element, &element, sizeof element);
+    }
+}
+
+bool index_vector_is_projected(const struct index_schema *s, const struct index_def *def) {
+    for (size_t i = 0; i < def->attribute_count; i++)
+        if (tc_slice_eq(s->attributes[def->attribute_at + i], def->vector.attribute))
+            return true;
+    return def->projection == INDEX_ALL;
+}
