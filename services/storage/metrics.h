@@ -23,7 +23,14 @@
       "requests rejected because too many were waiting for the disk, or for too long; routers "    \
       "retry them")                                                                                \
     X(COUNTER, pages_cut_short_total, "", "",                                                      \
-      "Query and Scan pages that ended below their size limit because the disk was too slow")      \
+      "pages of a Query, Scan or vector search that ended early because the disk was too slow")    \
+    X(COUNTER, searches_total, "", "", "vector searches served, counted for each partition")       \
+    X(COUNTER, search_codes_total, "", "", "codes in memory that vector searches compared")        \
+    X(COUNTER, search_rows_scanned_total, "", "",                                                  \
+      "rows that vector searches read because their codes were not in memory; if this keeps "      \
+      "rising, raise --vector-cache-bytes")                                                        \
+    X(COUNTER, search_rows_rescored_total, "", "",                                                 \
+      "rows that vector searches read to get the exact scores of candidates")                      \
     X(HISTOGRAM, cold_read_seconds, "seconds", "", "time that a reader thread took for one read")  \
     X(GAUGE, reads_running, "", "", "reads that reader threads are making now")                    \
     X(GAUGE, reads_queued, "", "", "pages that wait for a reader thread")                          \
@@ -160,6 +167,9 @@
     X(GAUGE, memory_dirty_bytes, "bytes", "",                                                      \
       "memory used by B-tree pages that a checkpoint has yet to write")                            \
     X(GAUGE, memory_log_bytes, "bytes", "", "memory used by log entries")                          \
+    X(GAUGE, memory_vector_budget_bytes, "bytes", "",                                              \
+      "memory limit for the codes of vector indexes, set by --vector-cache-bytes")                 \
+    X(GAUGE, memory_vector_bytes, "bytes", "", "memory used by the codes of vector indexes")       \
     X(GAUGE, key_generation, "", "",                                                               \
       "generation of the key that encrypts new data, or 0 without encryption")                     \
     X(GAUGE, plain_stores, "", "", "stores on this node that may hold unencrypted data")           \

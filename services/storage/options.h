@@ -33,6 +33,9 @@
       "memory for the pages and unwritten changes of all replicas together; 0 means a quarter "    \
       "of the cgroup's memory limit, or without a limit a sixteenth of the machine's memory but "  \
       "at least 256M; values below 64M count as 64M")                                              \
+    X(U64, vector_cache_bytes, "0", 0, 1099511627776, "bytes",                                     \
+      "additional memory for the codes that make vector searches fast, which is used only as "     \
+      "indexes are searched; 0 means as much as --cache-bytes")                                    \
     X(U64, runs_from_bytes, "4M", 1, 1099511627776, "bytes",                                       \
       "size of a replica's B-tree from which checkpoints write sorted runs instead of pages; "     \
       "applies at format level 3 or higher, and a replica that has runs keeps using them")         \

@@ -99,6 +99,8 @@ void shell_metrics(struct shell *s, uint64_t now_ns) {
     daemon_metric_set(m->memory_page_bytes, (int64_t)memory.page_bytes);
     daemon_metric_set(m->memory_dirty_bytes, (int64_t)memory.dirty_bytes);
     daemon_metric_set(m->memory_log_bytes, (int64_t)memory.log_bytes);
+    daemon_metric_set(m->memory_vector_budget_bytes, (int64_t)memory.vector_budget_bytes);
+    daemon_metric_set(m->memory_vector_bytes, (int64_t)memory.vector_bytes);
     daemon_metric_set(m->open_trees, memory.open_trees);
     daemon_metric_set(m->mailbox_count,
                       (int64_t)daemon_mailbox_count(daemon_worker_mailbox(s->worker)));

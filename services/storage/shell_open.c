@@ -65,6 +65,8 @@ static struct store_options store_options_of(struct shell *s) {
     to.wal_max_bytes = o->wal_max_bytes;
     to.wal_cache_bytes = o->wal_cache_bytes / s->share_count;
     to.cache_bytes = cache_bytes / s->share_count;
+    to.vector_cache_bytes =
+        (o->vector_cache_bytes ? o->vector_cache_bytes : cache_bytes) / s->share_count;
     to.runs_from_bytes = o->runs_from_bytes;
     to.readers = (uint32_t)o->disk_readers;
     to.checkpoint_bytes = o->checkpoint_bytes;

@@ -22,6 +22,10 @@ struct store;
     X(conditions_failed, "writes rejected because their condition failed")                         \
     X(repeats, "retried writes that were answered from the log without running again")             \
     X(ranges, "range requests served")                                                             \
+    X(searches, "vector searches served")                                                          \
+    X(search_codes, "codes that vector searches compared")                                         \
+    X(search_rows_scanned, "rows that vector searches read because they had no code")              \
+    X(search_rows_rescored, "rows that vector searches read as candidates")                        \
     X(page_reads, "page reads made by reader threads")                                             \
     X(log_reads, "reads of log entries made by reader threads")                                    \
     X(requests_parked, "requests that waited for a page or paused for other work")                 \
@@ -130,11 +134,13 @@ struct store_run_counts store_run_counts(const struct store *s);
 /* ---- memory */
 
 struct store_memory {
-    uint64_t budget_bytes; /* for B-tree pages */
-    uint64_t page_bytes;   /* in use */
-    uint64_t dirty_bytes;  /* in pages that are not in a checkpoint yet */
-    uint64_t log_bytes;    /* of log entries that are cached or queued for the disk */
-    uint32_t open_trees;   /* B-tree files open now */
+    uint64_t budget_bytes;        /* for B-tree pages */
+    uint64_t page_bytes;          /* in use */
+    uint64_t dirty_bytes;         /* in pages that are not in a checkpoint yet */
+    uint64_t log_bytes;           /* of log entries that are cached or queued for the disk */
+    uint64_t vector_budget_bytes; /* for the codes of vector indexes */
+    uint64_t vector_bytes;
+    uint32_t open_trees; /* B-tree files open now */
 };
 struct store_memory store_memory(const struct store *s);
 

@@ -7,13 +7,13 @@ file(GLOB engine_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/lib/engine/stor
     ${PROJECT_SOURCE_DIR}/lib/engine/lsm/*.c
     ${PROJECT_SOURCE_DIR}/lib/engine/btree/*.c ${PROJECT_SOURCE_DIR}/lib/engine/wal/*.c)
 set(sim_store_links sim_kit engine_reference env_sim)
-set(store_links proto engine_system engine_addrbook engine_lsm engine_wal core_heal core_heat core_fair core_turns core_paxos core_quorum core_expr
+set(store_links proto engine_system engine_addrbook engine_lsm engine_vector engine_wal core_heal core_heat core_fair core_turns core_paxos core_quorum core_expr
     engine_archive core_global core_stream core_txn core_index core_item core_key core_bucket core_disk core_clocks core_entry crypto base)
 
 add_library(engine_mutants STATIC ${engine_sources})
 target_compile_options(engine_mutants PRIVATE ${TC_WARNINGS})
 target_compile_definitions(engine_mutants PRIVATE _GNU_SOURCE PUBLIC TC_MUTANTS)
-target_link_libraries(engine_mutants PUBLIC proto engine_system engine_addrbook core_heal core_heat core_fair core_turns core_paxos core_quorum core_expr
+target_link_libraries(engine_mutants PUBLIC proto engine_system engine_vector engine_addrbook core_heal core_heat core_fair core_turns core_paxos core_quorum core_expr
     engine_archive core_global core_stream core_txn core_index core_item core_json core_key core_bucket core_disk core_clocks core_entry crypto base)
 
 tc_library(sim_store SOURCES ${sim_store_sources} LINK ${sim_store_links} ${store_links})

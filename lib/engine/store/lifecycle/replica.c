@@ -29,6 +29,7 @@
 #include "engine/store/snapshot/rewrite.h"
 #include "engine/store/snapshot/snapshot.h"
 #include "engine/store/txn/txn.h"
+#include "engine/vector/cache.h"
 
 #include <stdlib.h>
 
@@ -60,6 +61,7 @@ void store__replica_free(struct replica *r) {
         return;
     TC_ASSERT(r->jobs_out == 0 && r->data.waits.count == 0);
     store__parked_free(r);
+    vector_cache_free(r->serve.codes);
     store__tails_reset(r);
     store__tasks_free(r);
     store__postponed_free(r);

@@ -1,4 +1,5 @@
 /* Routes the events of the lower layers (runtime/hooks.h) to the higher ones. */
+#include "core/index/index_aux.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/archive/idle.h"
 #include "engine/store/archive/restore.h"
@@ -32,6 +33,7 @@
 #include "engine/store/stream/period.h"
 #include "engine/store/txn/txn.h"
 #include "engine/system/system.h"
+#include "engine/vector/cache.h"
 
 static void on_tree_invalidated(struct replica *r) {
     store__presplit_drop(r);
@@ -40,6 +42,8 @@ static void on_tree_invalidated(struct replica *r) {
     store__capture_forget(r);
     store__expire_forget(r);
     store__replication_forget(r);
+    if (r->serve.codes)
+        vector_cache_clear(r->serve.codes);
 }
 
 /* A task that is not continued here runs in the replica's next tick. */
@@ -104,6 +108,8 @@ static void on_mutation_applied(struct replica *r, const struct entry_mutation *
         if (tc_slice_eq(m->key, global_group_key()))
             store__replication_set(r, m->item);
     }
+    if (r->serve.codes && !index_key_is_auxiliary(m->key))
+        vector_cache_write(r->serve.codes, m->key, m->op == ENTRY_PUT ? m->item : TC_SLICE_EMPTY);
     if (r->reshape.presplit)
         store__presplit_applied(r, m);
 }

@@ -3,6 +3,7 @@
 #include "base/probe.h"
 #include "engine/btree/pool.h"
 #include "engine/store/schedule/schedule.h"
+#include "engine/vector/cache.h"
 
 enum {
     CHECKPOINTS_PER_TICK = 16,
@@ -30,5 +31,7 @@ struct store_memory store_memory(const struct store *s) {
                                  .page_bytes = p.clean_bytes + p.dirty_bytes,
                                  .dirty_bytes = p.dirty_bytes,
                                  .log_bytes = log.cached_bytes,
+                                 .vector_budget_bytes = s->serve.codes->budget_bytes,
+                                 .vector_bytes = s->serve.codes->bytes,
                                  .open_trees = p.open_files};
 }

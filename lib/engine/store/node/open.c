@@ -28,6 +28,7 @@
 #include "engine/store/schedule/turns.h"
 #include "engine/store/serve/complete.h"
 #include "engine/store/txn/query.h"
+#include "engine/vector/cache.h"
 #include "env/fs.h"
 
 #include <stdio.h>
@@ -47,6 +48,7 @@ struct store_options store_options_default(void) {
         .wal_max_bytes = (uint64_t)4 << 30,
         .wal_cache_bytes = 64u << 20,
         .cache_bytes = 64u << 20,
+        .vector_cache_bytes = 64u << 20,
         .slice_bytes = 64u << 10,
         .rest_ms = 60000,
         .checkpoint_bytes = 64u << 20,
@@ -142,6 +144,7 @@ static struct store *store_new(const struct store_env *env, const struct store_o
                                   .files_max = o->files_max,
                                   .readers = o->readers,
                                   .closer = {.close_take = store__job_close_take, .user = s}});
+    s->serve.codes = vector_pool_new(o->vector_cache_bytes);
     store__readers_init(s);
     store__saves_init(s);
     tc_list_init(&s->control.waiting);
@@ -221,6 +224,7 @@ void store_close(struct store *s) {
     store__descs_deinit(s);
     store__readers_deinit(s);
     btree_pool_free(s->trees);
+    vector_pool_free(s->serve.codes);
     store__schedule_deinit(s);
     census_feed_deinit(&s->report.census);
     tc_buf_deinit(&s->group.tables_at);

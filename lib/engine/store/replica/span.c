@@ -19,6 +19,13 @@ void store__span_deinit(struct store_span *s) {
     tc_buf_deinit(&s->jump);
 }
 
+void store__span_clip(struct store_span *s, const Tercet__Pb__Partition *p) {
+    if (tc_slice_cmp(s->start, proto_slice(p->start)) < 0)
+        s->start = proto_slice(p->start);
+    if (p->end.len && (s->end.len == 0 || tc_slice_cmp(s->end, proto_slice(p->end)) > 0))
+        s->end = proto_slice(p->end);
+}
+
 /* ---- seek targets: forward to the first key >= jump, backward to the last key < jump */
 
 static void jump_to_kind(struct store_span *s, struct tc_slice key, uint8_t kind) {

@@ -34,6 +34,8 @@ struct store_span {
 void store__trail_add(struct store_trail *t, struct tc_slice key, uint64_t count);
 
 void store__span_deinit(struct store_span *s);
+/* Narrow the span to the partition's range. It may then point into `p`. */
+void store__span_clip(struct store_span *s, const Tercet__Pb__Partition *p);
 /* Move the cursor to the first or the next matching row.
  *   Errors   TC_EEND      there are no more rows
  *            TC_EPENDING  a read was deferred or skip_max was reached; continue with

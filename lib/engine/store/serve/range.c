@@ -19,6 +19,7 @@
 #include "engine/store/serve/handlers.h"
 #include "engine/store/serve/locked_read.h"
 #include "engine/store/serve/scan.h"
+#include "engine/store/serve/search.h"
 #include "engine/store/txn/txn.h"
 #include "proto/checksum.h"
 
@@ -207,7 +208,8 @@ static tc_err admit_range(struct replica *r, const Tercet__Pb__RangeRequest *req
     tc_err err = store__admit_read(r, req->consistent);
     if (store__request_is_resumed(r->store))
         return err;
-    store__load_note(r, first_key(req), err);
+    if (req->search == NULL || err != TC_OK) /* a search is noted when its cost is known */
+        store__load_note(r, first_key(req), err);
     store__overload_set_provisioned(r, req->promised, /* write= */ false);
     store__insights_note(r, req->insight, proto_slice(req->insight_key), err);
     store__insights_add_throttled(r, req->refused);
@@ -225,6 +227,10 @@ void store__serve_range(struct store *s, uint64_t token, void *request) {
     if (err != TC_OK)
         store__respond_redirect(s, token, err, store__seal_target(r, first_key(req), req->reverse),
                                 /* is_range= */ true);
+    else if (req->search && index_schema_own_vector(r->data.schema) == NULL)
+        store__reply(s, token, TC_EINVAL, NULL);
+    else if (req->search)
+        store__search_begin(r, token, req);
     else if (req->auxiliary && req->index_id == INDEX_ID_PENDING)
         respond_pending(s, r, token, req);
     else if (!req->consistent || !store__txn_may_have_locks(r) ||

@@ -20,16 +20,12 @@ enum {
 
 /* Set the span to the request's range, within the group's range. */
 static void set_bounds(struct store_scan *scan) {
-    const Tercet__Pb__Partition *p = scan->r->desc->partition;
     const Tercet__Pb__RangeRequest *req = scan->req;
     struct store_span *span = &scan->span;
     span->start = proto_slice(req->start);
     span->end = proto_slice(req->end);
     span->after = proto_slice(req->after);
-    if (tc_slice_cmp(span->start, proto_slice(p->start)) < 0)
-        span->start = proto_slice(p->start);
-    if (p->end.len && (span->end.len == 0 || tc_slice_cmp(span->end, proto_slice(p->end)) > 0))
-        span->end = proto_slice(p->end);
+    store__span_clip(span, scan->r->desc->partition);
 }
 
 /* A requested index must be a local index of this table. */

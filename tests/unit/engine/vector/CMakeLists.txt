@@ -1,0 +1,1 @@
+tc_test(engine_vector LINK engine_vector)
