@@ -5,6 +5,7 @@
 #include "core/item/api_limits.h"
 #include "schema/arn.h"
 #include "schema/change.h"
+#include "schema/indexes.h"
 
 #define ARN_PREFIX "arn:aws:application-autoscaling:"
 #define DELETING   TERCET__PB__TABLE_STATUS__TABLE_DELETING
@@ -95,7 +96,7 @@ static bool find_owner(const Tercet__Pb__TableDescriptor *d, struct schema_targe
     Tercet__Pb__IndexDescriptor *x = key.index.len > 0 ? schema_find_index(d, key.index) : NULL;
     *ret_index = x;
     return d->status != DELETING &&
-           (key.index.len == 0 || (x && x->global && x->status != DELETING));
+           (key.index.len == 0 || (x && schema_is_gsi(x) && x->status != DELETING));
 }
 
 bool schema_find_capacity(Tercet__Pb__TableDescriptor *d, struct schema_target_key key,

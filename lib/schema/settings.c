@@ -3,6 +3,7 @@
 #include "base/minmax.h"
 #include "schema/capture.h"
 #include "schema/change.h"
+#include "schema/indexes.h"
 #include "schema/members.h"
 #include "schema/scaling.h"
 #include "schema/simple_settings.h"
@@ -60,7 +61,8 @@ static bool are_equal(const ProtobufCMessage *a, const ProtobufCMessage *b,
 /* ---- the encoding */
 
 /* No protobuf message begins with this byte. A region whose release would shorten names that
- * contain U+0000, or drop the scalable targets, therefore rejects the settings. */
+ * contain U+0000, drop the scalable targets, or take a vector index for an ordinary one, therefore
+ * rejects the settings. */
 #define LEVEL_4_PREFIX TC_SLICE_LIT("\x07")
 
 static bool has_nul(ProtobufCBinaryData name) {
@@ -83,8 +85,8 @@ static bool index_has_nul(const Tercet__Pb__IndexDescriptor *x) {
 }
 
 static struct tc_slice encode(const Tercet__Pb__TableDescriptor *s, struct tc_arena *arena) {
-    bool needs_prefix =
-        keys_have_nul(s->keys, s->n_keys) || has_nul(s->ttl_attribute) || schema_has_targets(s);
+    bool needs_prefix = keys_have_nul(s->keys, s->n_keys) || has_nul(s->ttl_attribute) ||
+                        schema_has_targets(s) || schema_vector_index_count(s) > 0;
     for (size_t i = 0; i < s->n_indexes; i++)
         needs_prefix = needs_prefix || index_has_nul(s->indexes[i]);
     struct tc_buf bytes = {0};
@@ -139,6 +141,7 @@ static Tercet__Pb__IndexDescriptor *definition_of(const Tercet__Pb__IndexDescrip
     x->projection = from->projection;
     x->attributes = from->attributes;
     x->n_attributes = from->n_attributes;
+    x->vector = from->vector;
     return x;
 }
 
@@ -181,7 +184,7 @@ struct tc_slice schema_settings_of(const Tercet__Pb__TableDescriptor *d, struct 
 
 Tercet__Pb__IndexDescriptor *schema_index_override(const Tercet__Pb__ReplicaOverrides *overrides,
                                                    const Tercet__Pb__IndexDescriptor *x) {
-    for (size_t i = 0; overrides && x->global && i < overrides->n_indexes; i++) {
+    for (size_t i = 0; overrides && schema_is_gsi(x) && i < overrides->n_indexes; i++) {
         Tercet__Pb__IndexDescriptor *o = overrides->indexes[i];
         if (strcmp(o->name, x->name) == 0)
             return o;

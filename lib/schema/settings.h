@@ -11,7 +11,8 @@
 #include "proto/arena.h"
 #include "proto/table.pb-c.h"
 
-/* Return true if the settings have scalable targets, or names that contain U+0000. */
+/* Return true if the settings have scalable targets, vector indexes, or names that contain U+0000.
+ */
 bool schema_settings_need_level_4(struct tc_slice settings);
 /* Return the message without validating its fields, or NULL if the bytes are malformed. */
 Tercet__Pb__TableDescriptor *schema_settings_decode(struct tc_slice settings,

@@ -3,6 +3,7 @@
 
 #include "base/utf8.h"
 #include "schema/change.h"
+#include "schema/indexes.h"
 #include "schema/keys.h"
 #include "schema/kms_key.h"
 #include "schema/scaling.h"
@@ -40,6 +41,19 @@ static bool keys_are_valid(Tercet__Pb__KeyAttribute *const *keys, size_t count) 
     return true;
 }
 
+/* The schema's encoder checks the dimensions, the distance and the numbers of attributes. */
+static bool vector_is_valid(const Tercet__Pb__TableDescriptor *s,
+                            const Tercet__Pb__IndexDescriptor *x) {
+    const Tercet__Pb__VectorDefinition *v = x->vector;
+    const bool has_throughput = x->max_read_units || x->max_write_units || x->warm_read_units ||
+                                x->warm_write_units || x->write_scaling;
+    return s->billing == TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND && !has_throughput &&
+           is_attribute_name(v->attribute) && keys_are_valid(v->filters, v->n_filters) &&
+           v->hash_position <= v->n_filters &&
+           schema_find_definition(s, proto_slice(v->attribute)) == NULL &&
+           schema_find_vector(s, proto_slice(v->attribute))->dimensions == v->dimensions;
+}
+
 static bool index_is_valid(const Tercet__Pb__TableDescriptor *s,
                            const Tercet__Pb__IndexDescriptor *x) {
     bool provisioned = x->global && s->billing == TERCET__PB__BILLING_MODE__BILLING_PROVISIONED;
@@ -49,7 +63,8 @@ static bool index_is_valid(const Tercet__Pb__TableDescriptor *s,
     return is_index_name(x->name) && schema_find_index(s, tc_slice_str(x->name)) == x &&
            (unsigned)x->projection <= TERCET__PB__PROJECTION__PROJECTION_INCLUDE &&
            keys_are_valid(x->hash_keys, x->n_hash_keys) &&
-           keys_are_valid(x->range_keys, x->n_range_keys) && THROUGHPUT_IS_VALID(x, provisioned);
+           keys_are_valid(x->range_keys, x->n_range_keys) && THROUGHPUT_IS_VALID(x, provisioned) &&
+           (x->vector == NULL || vector_is_valid(s, x));
 }
 
 /* Give the indexes and the stream ids, and check that a group would accept the resulting schema. */

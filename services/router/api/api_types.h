@@ -182,14 +182,32 @@ struct api_projection {
     unsigned type;                /* enum api_projection_type */
     struct api_slices attributes; /* INCLUDE */
 };
-/* A local index has only a name, keys and a projection. */
+enum api_index_kind {
+    API_INDEX_LOCAL,
+    API_INDEX_GLOBAL,
+    API_INDEX_VECTOR,
+};
+enum api_distance {
+    API_DISTANCE_COSINE = 1,
+    API_DISTANCE_DOT_PRODUCT,
+    API_DISTANCE_EUCLIDEAN,
+};
+struct api_vector_attribute {
+    struct tc_slice name;
+};
+/* Only a global secondary index has throughput settings. */
 struct api_index {
     struct tc_slice name;
-    struct api_list key_schema; /* api_key_element */
+    /* api_key_element. For a vector index, this is the SearchSchema, and the elements other than
+     * API_KEY_HASH are its filters. */
+    struct api_list key_schema;
     struct api_projection *projection;
     struct api_throughput *throughput;
     struct api_on_demand *on_demand;
     struct api_warm *warm;
+    struct api_vector_attribute *vector; /* NULL unless this is a vector index */
+    struct api_integer dimensions;
+    unsigned distance; /* enum api_distance */
 };
 struct api_index_change {
     struct tc_slice name;
@@ -218,8 +236,8 @@ struct api_create_table {
     unsigned settings[SCHEMA_SETTING_COUNT]; /* an api_bool, or the position of a choice */
     struct api_on_demand *on_demand;
     struct api_warm *warm;
-    struct api_list tags;                          /* api_tag */
-    struct api_list local_indexes, global_indexes; /* api_index */
+    struct api_list tags;                                          /* api_tag */
+    struct api_list local_indexes, global_indexes, vector_indexes; /* api_index */
     struct tc_slice resource_policy;
 };
 
@@ -234,6 +252,7 @@ struct api_update_table {
     struct api_on_demand *on_demand;
     struct api_warm *warm;
     struct api_list index_updates;   /* api_index_update */
+    struct api_list vector_updates;  /* api_index_update, without `update` */
     struct api_list replica_updates; /* api_replica_update */
     unsigned consistency;
     unsigned disassociation_protection;

@@ -16,18 +16,27 @@ static void put_units(struct tc_buf *out, enum api_split split, uint64_t units_m
     json_close(out, "}");
 }
 
-/* Write the global or the local indexes. The member is omitted if there are none. */
-static void put_indexes(struct tc_buf *out, const char *member, const struct api_consumed *c,
-                        bool global) {
+static void put_vector_bytes(struct tc_buf *out, uint64_t bytes) {
+    json_begin(out);
+    json_add_milli(out, "VectorWriteRequestBytes", bytes * 1000); /* the API's type is a double */
+    json_close(out, "}");
+}
+
+/* Write the indexes of one kind. The member is omitted if there are none. */
+static void put_indexes(struct tc_buf *out, const struct api_consumed *c,
+                        enum api_index_kind kind) {
     bool any = false;
     for (size_t i = 0; i < c->index_count; i++) {
-        if (c->indexes[i].global != global)
+        if (c->indexes[i].kind != kind)
             continue;
         if (!any)
-            json_add_object(out, member);
+            json_add_object(out, api__index_list_name(kind));
         any = true;
         json_add_name(out, c->indexes[i].name);
-        put_units(out, c->split, c->indexes[i].units_mu);
+        if (kind == API_INDEX_VECTOR)
+            put_vector_bytes(out, c->indexes[i].vector_bytes);
+        else
+            put_units(out, c->split, c->indexes[i].units_mu);
     }
     if (any)
         json_close(out, "}");
@@ -43,8 +52,9 @@ void api__consumed(struct tc_buf *out, struct api_consumed c) {
     if (c.detail == API_CAPACITY_INDEXES) {
         json_add_key(out, "Table");
         put_units(out, c.split, table_mu);
-        put_indexes(out, "LocalSecondaryIndexes", &c, /* global= */ false);
-        put_indexes(out, "GlobalSecondaryIndexes", &c, /* global= */ true);
+        put_indexes(out, &c, API_INDEX_LOCAL);
+        put_indexes(out, &c, API_INDEX_GLOBAL);
+        put_indexes(out, &c, API_INDEX_VECTOR);
     }
     json_close(out, "}");
 }

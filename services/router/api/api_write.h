@@ -13,8 +13,9 @@
 /* The capacity that a request consumed on one index. */
 struct api_index_consumed {
     struct tc_slice name;
-    bool global;
+    enum api_index_kind kind;
     uint64_t units_mu;
+    uint64_t vector_bytes; /* a vector index consumes these instead of units */
 };
 enum api_split {
     API_SPLIT_NONE,
@@ -111,11 +112,14 @@ struct api_table_key {
 };
 struct api_index_description {
     struct tc_slice name;
-    bool global;
+    enum api_index_kind kind;
     enum api_table_status status;
     bool backfilling, shows_backfilling;
-    const struct tc_slice *keys; /* the first hash_count are HASH keys, the rest RANGE keys */
-    size_t hash_count, key_count;
+    const struct api_key_element *keys; /* as in api_index.key_schema */
+    size_t key_count;
+    struct tc_slice vector_attribute;
+    uint32_t dimensions;
+    enum api_distance distance;
     unsigned projection; /* enum api_projection_type */
     const struct tc_slice *attributes;
     size_t attribute_count;

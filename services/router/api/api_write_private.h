@@ -20,12 +20,12 @@ void api__member_encryption(struct tc_buf *out, const struct api_table_descripti
 void api__member_maxima(struct tc_buf *out, const struct api_table_description *t);
 void api__member_units(struct tc_buf *out, bool on_demand, uint64_t read_units,
                        uint64_t write_units);
-/* Write the definitions of the global or the local indexes, without their status. */
-void api__member_index_settings(struct tc_buf *out, const char *member,
-                                const struct api_table_description *t, bool global);
-/* Write the global or the local indexes. The member is omitted if there are none. */
-void api__member_indexes(struct tc_buf *out, const char *member,
-                         const struct api_table_description *t, bool global);
+/* Write the definitions of the indexes, without their status. */
+void api__member_index_settings(struct tc_buf *out, const struct api_table_description *t);
+/* Write a list for each kind of index that the table has. */
+void api__member_indexes(struct tc_buf *out, const struct api_table_description *t);
+/* Return the name of the member that lists the indexes of one kind. */
+const char *api__index_list_name(enum api_index_kind kind);
 /* Write a StreamSpecification, if the stream is enabled. */
 void api__member_stream_specification(struct tc_buf *out, const char *name,
                                       const struct api_table_description *t);

@@ -6,6 +6,7 @@
 #include "replicator/global/serve/quota.h"
 #include "replicator/global/shares.h"
 #include "replicator/global/table.h"
+#include "schema/indexes.h"
 #include "schema/kms_key.h"
 #include "schema/scaling.h"
 #include "schema/settings.h"
@@ -51,6 +52,10 @@ static unsigned level_of(const Tercet__Pb__GlobalConfig *config,
     if (settings && schema_has_targets(settings)) {
         *ret_features = "auto scaling settings";
         return FORMAT_LEVEL_AUTO_SCALING;
+    }
+    if (settings && schema_vector_index_count(settings) > 0) {
+        *ret_features = "vector indexes";
+        return FORMAT_LEVEL_VECTOR_INDEXES;
     }
     if (schema_settings_need_level_4(proto_slice(config->settings))) {
         *ret_features = "attribute names that contain U+0000";

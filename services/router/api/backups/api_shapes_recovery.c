@@ -40,7 +40,7 @@ SHAPE(api_shape_update_recovery, update_recovery_rows, api_update_recovery);
                    &api__shape_throughput),                                                        \
         STRUCT_ROW("OnDemandThroughputOverride", api_restore, on_demand, &api__shape_on_demand),   \
         STRUCT_ROW("SSESpecificationOverride", api_restore, sse, &api__shape_sse),                 \
-        REFUSED_ROW("VectorIndexOverride")
+        LIST_ROW("VectorIndexOverride", api_restore, vector_indexes, &api__shape_vector_index)
 
 static const struct api_field restore_point_rows[] = {
     {"SourceTableArn", API_KIND_STRING, 0, AT(api_restore, source_arn), NULL, NULL, 1,

@@ -27,9 +27,9 @@ struct api_restore {
     struct tc_slice source_arn, source_name; /* point-in-time restore: exactly one is set */
     unsigned latest;
     struct tc_slice at;
-    struct tc_slice backup_arn;                    /* from a backup */
-    unsigned billing_mode;                         /* enum api_billing */
-    struct api_list global_indexes, local_indexes; /* api_index */
+    struct tc_slice backup_arn;                                    /* from a backup */
+    unsigned billing_mode;                                         /* enum api_billing */
+    struct api_list global_indexes, local_indexes, vector_indexes; /* api_index */
     struct api_throughput *throughput;
     struct api_on_demand *on_demand;
     struct api_sse_specification *sse;

@@ -57,8 +57,7 @@ static void member_source(struct tc_buf *out, const struct api_backup *b) {
 
 static void member_features(struct tc_buf *out, const struct api_backup *b) {
     json_add_object(out, "SourceTableFeatureDetails");
-    api__member_index_settings(out, "LocalSecondaryIndexes", b->table, /* global= */ false);
-    api__member_index_settings(out, "GlobalSecondaryIndexes", b->table, /* global= */ true);
+    api__member_index_settings(out, b->table);
     api__member_stream_specification(out, "StreamDescription", b->table);
     api__member_encryption(out, b->table);
     if (b->ttl_attribute.len) {

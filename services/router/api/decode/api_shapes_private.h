@@ -19,7 +19,7 @@
 /* api_shapes_table.c */
 extern const struct api_shape api__shape_throughput, api__shape_definition, api__shape_key_element,
     api__shape_sse, api__shape_on_demand, api__shape_local_index, api__shape_global_index,
-    api__shape_tag;
+    api__shape_vector_index, api__shape_tag;
 
 #define TABLE_ROW(type, flag)                                                                      \
     {                                                                                              \

@@ -58,6 +58,54 @@ static bool check_name(struct api_decoder *d, struct tc_slice name, struct names
     return true;
 }
 
+/* ---- vector indexes */
+
+static bool is_defined(const struct api_list *definitions, struct tc_slice name) {
+    return api__is_named(definitions, sizeof(struct api_attribute_definition), name);
+}
+
+static bool check_element_count(struct api_decoder *d, const char *type, size_t count, size_t max) {
+    return count <= max ||
+           api_invalid(d,
+                       INVALID_VALUES "Value '%zu' at 'SearchSchema' failed to satisfy constraint: "
+                                      "Member must have %s count less than or equal to %zu",
+                       count, type, max);
+}
+
+static bool check_search_schema(struct api_decoder *d, const struct api_list *schema,
+                                const struct api_list *definitions) {
+    const struct api_key_element *e = schema->items;
+    size_t hashes = 0;
+    for (size_t i = 0; i < schema->count; i++) {
+        if (!is_defined(definitions, e[i].name))
+            return api_invalid(
+                d, INVALID_VALUES
+                "One element in SearchSchema is not defined in attribute definitions");
+        hashes += e[i].type == API_KEY_HASH;
+    }
+    if (!check_element_count(d, "HASH", hashes, 1) ||
+        !check_element_count(d, "INLINE_FILTER", schema->count - hashes, INDEX_FILTERS_MAX))
+        return false;
+    struct api_list before = *schema;
+    for (before.count = 0; before.count < schema->count; before.count++)
+        if (api__is_named(&before, sizeof *e, e[before.count].name))
+            return api_invalid(d, INVALID_VALUES "SearchSchema contains a duplicate AttributeName");
+    return true;
+}
+
+static bool check_vector(struct api_decoder *d, const struct api_index *x,
+                         const struct api_list *definitions, struct names *seen) {
+    if (x->dimensions.value > INDEX_DIMENSIONS_MAX)
+        return api_invalid(d, INVALID_VALUES
+                           "Number of dimensions must be between 1 and 4096 inclusive.");
+    if (!check_projection(d, x->projection, seen) ||
+        !check_search_schema(d, &x->key_schema, definitions))
+        return false;
+    return !is_defined(definitions, x->vector->name) ||
+           api_invalid(d, INVALID_VALUES API_VECTOR_DEFINED_FORMAT,
+                       tc_name_text(x->vector->name).text);
+}
+
 /* ---- CreateTable */
 
 static bool check_local(struct api_decoder *d, const struct api_create_table *in,
@@ -119,6 +167,30 @@ static bool check_globals(struct api_decoder *d, const struct api_create_table *
     return true;
 }
 
+static bool check_vectors(struct api_decoder *d, const struct api_create_table *in,
+                          struct names *seen) {
+    const struct api_index *x = in->vector_indexes.items;
+    if (!in->vector_indexes.set)
+        return true;
+    if (in->vector_indexes.count == 0)
+        return api_invalid(d, INVALID_VALUES "List of VectorIndexes is empty");
+    if (in->billing_mode != API_BILLING_ON_DEMAND)
+        return api_invalid(d, INVALID_VALUES API_VECTOR_BILLING_TEXT);
+    if (in->vector_indexes.count > INDEX_VECTOR_MAX)
+        return api_invalid(d, INVALID_VALUES API_VECTOR_COUNT_TEXT);
+    for (size_t i = 0; i < in->vector_indexes.count; i++) {
+        if (!check_vector(d, &x[i], &in->attribute_definitions, seen) ||
+            !check_name(d, x[i].name, seen))
+            return false;
+        for (size_t j = 0; j < i; j++)
+            if (tc_slice_eq(x[i].vector->name, x[j].vector->name) &&
+                x[i].dimensions.value != x[j].dimensions.value)
+                return api_invalid(d, INVALID_VALUES API_VECTOR_DIMENSIONS_FORMAT,
+                                   tc_name_text(x[i].vector->name).text);
+    }
+    return true;
+}
+
 static bool is_key(const struct api_list *keys, struct tc_slice name) {
     return api__is_named(keys, sizeof(struct api_key_element), name);
 }
@@ -140,7 +212,8 @@ static bool check_used(struct api_decoder *d, const struct api_create_table *in)
     tc_buf_append_str(&text, ", keys used: [");
     for (size_t i = 0; i < in->attribute_definitions.count; i++) {
         bool key = is_key(&in->key_schema, a[i].name) || is_key_of(&in->local_indexes, a[i].name) ||
-                   is_key_of(&in->global_indexes, a[i].name);
+                   is_key_of(&in->global_indexes, a[i].name) ||
+                   is_key_of(&in->vector_indexes, a[i].name);
         unused = unused || !key;
         if (key)
             tc_buf_printf(&text, "%s%s", used++ ? ", " : "", tc_name_text(a[i].name).text);
@@ -155,7 +228,8 @@ static bool check_used(struct api_decoder *d, const struct api_create_table *in)
 
 bool api_check_indexes(struct api_decoder *d, const struct api_create_table *in) {
     struct names seen = {0};
-    return check_locals(d, in, &seen) && check_globals(d, in, &seen) && check_used(d, in);
+    return check_locals(d, in, &seen) && check_globals(d, in, &seen) &&
+           check_vectors(d, in, &seen) && check_used(d, in);
 }
 
 /* ---- UpdateTable */
@@ -192,19 +266,35 @@ static bool check_update(struct api_decoder *d, const struct api_update_table *i
     return u->del || check_create(d, in, u->create, seen);
 }
 
-bool api_check_index_updates(struct api_decoder *d, const struct api_update_table *in) {
+static bool check_vector_action(struct api_decoder *d, const struct api_index_update *u) {
+    if (u->create && u->del)
+        return api_invalid(d, INVALID_VALUES
+                           "Only one vector index action is allowed per VectorIndexUpdate object");
+    return u->create || u->del ||
+           api_invalid(
+               d, INVALID_VALUES
+               "One of VectorIndexUpdate.Create, VectorIndexUpdate.Delete must not be null");
+}
+
+size_t api_index_change_count(const struct api_update_table *in) {
     const struct api_index_update *u = in->index_updates.items;
+    size_t count = in->vector_updates.count;
+    for (size_t i = 0; i < in->index_updates.count; i++)
+        count += u[i].create != NULL || u[i].del != NULL;
+    return count;
+}
+
+bool api_check_index_updates(struct api_decoder *d, const struct api_update_table *in) {
+    const struct api_index_update *u = in->index_updates.items, *v = in->vector_updates.items;
     struct names seen = {0};
-    size_t made = 0;
-    for (size_t i = 0; i < in->index_updates.count; i++) {
+    for (size_t i = 0; i < in->index_updates.count; i++)
         if (!check_update(d, in, &u[i], &seen))
             return false;
-        made += u[i].create != NULL || u[i].del != NULL;
-    }
-    if (made > 1)
-        return api_reject(
-            d, API_LIMIT_EXCEEDED,
-            "Subscriber limit exceeded: Only 1 online index can be created or deleted "
-            "simultaneously per table");
-    return true;
+    for (size_t i = 0; i < in->vector_updates.count; i++)
+        if (!check_vector_action(d, &v[i]))
+            return false;
+    if (api_index_change_count(in) > 1)
+        return api_reject(d, API_LIMIT_EXCEEDED, API_ONE_INDEX_CHANGE_TEXT);
+    return in->vector_updates.count == 0 || v->del ||
+           check_vector(d, v->create, &in->attribute_definitions, &seen);
 }

@@ -36,7 +36,7 @@ static bool check_key_schema(struct api_decoder *d, const struct api_create_tabl
     if (!check_definitions(d, &in->attribute_definitions) ||
         !api__check_defined(d, &in->key_schema, &in->attribute_definitions))
         return false;
-    if (in->local_indexes.set || in->global_indexes.set)
+    if (in->local_indexes.set || in->global_indexes.set || in->vector_indexes.set)
         return api_check_indexes(d, in);
     if (in->attribute_definitions.count != count)
         return api_invalid(d, INVALID_VALUES
@@ -177,7 +177,8 @@ static unsigned given_changes(const struct api_update_table *in) {
     const struct api_warm *w = in->warm;
     return (in->billing_mode ? GIVEN_BILLING : 0u) | (in->throughput ? GIVEN_THROUGHPUT : 0u) |
            (in->stream ? GIVEN_STREAM : 0u) | (in->sse ? GIVEN_ENCRYPTION : 0u) |
-           given_settings(in) | (in->index_updates.count ? GIVEN_INDEXES : 0u) |
+           given_settings(in) |
+           (in->index_updates.count || in->vector_updates.count ? GIVEN_INDEXES : 0u) |
            (in->replica_updates.count ? GIVEN_REPLICAS : 0u) |
            (in->disassociation_protection != API_UNSET ? GIVEN_DISASSOCIATION : 0u) |
            (m && (m->max_read_units.set || m->max_write_units.set) ? GIVEN_MAXIMA : 0u) |
@@ -206,14 +207,6 @@ static bool check_alone(struct api_decoder *d, const struct schema_setting *sett
     return true;
 }
 
-static bool creates_or_deletes_index(const struct api_update_table *in) {
-    const struct api_index_update *u = in->index_updates.items;
-    for (size_t i = 0; i < in->index_updates.count; i++)
-        if (u[i].create || u[i].del)
-            return true;
-    return false;
-}
-
 bool api_check_update_table(struct api_decoder *d, const void *input) {
     const struct api_update_table *in = input;
     unsigned set = given_changes(in);
@@ -227,7 +220,7 @@ bool api_check_update_table(struct api_decoder *d, const void *input) {
         ((set & GIVEN_THROUGHPUT) || in->billing_mode == API_BILLING_PROVISIONED))
         return api_invalid(d, INVALID_VALUES
                            "You cannot modify stream status while updating table IOPS");
-    if ((set & GIVEN_STREAM) && creates_or_deletes_index(in))
+    if ((set & GIVEN_STREAM) && api_index_change_count(in) > 0)
         return api_invalid(d, INVALID_VALUES
                            "You cannot create or delete index while changing stream status");
     return check_alone(d, api_updated_setting(in), set) && api_check_replica_updates(d, in) &&

@@ -104,6 +104,45 @@ static const struct api_field index_update_rows[] = {
 };
 LOCAL_SHAPE(index_update_shape, index_update_rows, api_index_update, "GlobalSecondaryIndexUpdate");
 
+static const struct api_field vector_attribute_rows[] = {
+    {"AttributeName", API_KIND_STRING, API_REQUIRED, AT(api_vector_attribute, name), NULL, NULL, 1,
+     API_NAME_BYTES_MAX},
+};
+LOCAL_SHAPE(vector_attribute_shape, vector_attribute_rows, api_vector_attribute,
+            "VectorAttributeDefinition");
+
+/* The name must also be in AttributeDefinitions, whose limits are tighter. */
+static const struct api_field search_element_rows[] = {
+    {"AttributeName", API_KIND_STRING, API_REQUIRED, AT(api_key_element, name), NULL, NULL, 0,
+     65535},
+    {"SearchSchemaElementType", API_KIND_ENUM, API_REQUIRED, AT(api_key_element, type), NULL,
+     "HASH, INLINE_FILTER", 0, 0},
+};
+LOCAL_SHAPE(search_element_shape, search_element_rows, api_key_element, "SearchSchemaElement");
+
+static const struct api_field vector_index_rows[] = {
+    INDEX_NAME_ROW(api_index),
+    {"VectorAttribute", API_KIND_STRUCT, API_REQUIRED, AT(api_index, vector),
+     &vector_attribute_shape, NULL, 0, 0},
+    {"SearchSchema", API_KIND_STRUCT_LIST, 0, AT(api_index, key_schema), &search_element_shape,
+     NULL, 1, 0},
+    {"Projection", API_KIND_STRUCT, API_REQUIRED, AT(api_index, projection), &projection_shape,
+     NULL, 0, 0},
+    {"Dimensions", API_KIND_LONG, API_REQUIRED, AT(api_index, dimensions), NULL, NULL, 1,
+     INT64_MAX},
+    {"DistanceFunction", API_KIND_ENUM, API_REQUIRED, AT(api_index, distance), NULL,
+     "COSINE, DOT_PRODUCT, EUCLIDEAN", 0, 0},
+};
+SHARED_SHAPE(api__shape_vector_index, vector_index_rows, api_index, "VectorIndex");
+LOCAL_SHAPE(vector_create_shape, vector_index_rows, api_index, "CreateVectorIndexAction");
+LOCAL_SHAPE(vector_delete_shape, index_delete_rows, api_index_delete, "DeleteVectorIndexAction");
+
+static const struct api_field vector_update_rows[] = {
+    STRUCT_ROW("Create", api_index_update, create, &vector_create_shape),
+    STRUCT_ROW("Delete", api_index_update, del, &vector_delete_shape),
+};
+LOCAL_SHAPE(vector_update_shape, vector_update_rows, api_index_update, "VectorIndexUpdate");
+
 /* api_check_tags.c validates these, because their errors have special messages. */
 static const struct api_field tag_rows[] = {
     STRING_ROW("Key", api_tag, key),
@@ -138,7 +177,7 @@ static const struct api_field create_table_rows[] = {
     LIST_ROW("Tags", api_create_table, tags, &api__shape_tag),
     STRING_ROW("ResourcePolicy", api_create_table, resource_policy),
     REFUSED_ROW("GlobalTableSourceArn"),
-    REFUSED_ROW("VectorIndexes"),
+    LIST_ROW("VectorIndexes", api_create_table, vector_indexes, &api__shape_vector_index),
     REFUSED_ROW("GlobalTableSettingsReplicationMode"),
 };
 SHAPE(api_shape_create_table, create_table_rows, api_create_table);
@@ -156,7 +195,7 @@ static const struct api_field update_table_rows[] = {
      &api_shape_replica_update, NULL, 1, 0},
     ENUM_ROW("MultiRegionConsistency", api_update_table, consistency, "EVENTUAL, STRONG"),
     ADVISED_ROW("GlobalTableWitnessUpdates", API_STRETCHED_CLUSTER_TEXT),
-    REFUSED_ROW("VectorIndexUpdates"),
+    LIST_ROW("VectorIndexUpdates", api_update_table, vector_updates, &vector_update_shape),
     BOOL_ROW("DisassociationProtectionEnabled", api_update_table, disassociation_protection),
     REFUSED_ROW("GlobalTableSettingsReplicationMode"),
 };

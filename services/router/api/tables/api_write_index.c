@@ -2,11 +2,16 @@
 #include "router/api/api_write_private.h"
 
 static void put_keys(struct tc_buf *out, const struct api_index_description *x) {
-    json_add_array(out, "KeySchema");
+    const bool is_vector = x->kind == API_INDEX_VECTOR;
+    const char *other_type = is_vector ? "INLINE_FILTER" : "RANGE";
+    if (x->key_count == 0)
+        return;
+    json_add_array(out, is_vector ? "SearchSchema" : "KeySchema");
     for (size_t i = 0; i < x->key_count; i++) {
         json_add_object(out, NULL);
-        json_add_string(out, "AttributeName", x->keys[i]);
-        json_add_text(out, "KeyType", i < x->hash_count ? "HASH" : "RANGE");
+        json_add_string(out, "AttributeName", x->keys[i].name);
+        json_add_text(out, is_vector ? "SearchSchemaElementType" : "KeyType",
+                      x->keys[i].type == API_KEY_HASH ? "HASH" : other_type);
         json_close(out, "}");
     }
     json_close(out, "]");
@@ -66,27 +71,44 @@ static void put_arn(struct tc_buf *out, const struct api_table_description *t,
     api__member_arn(out, "IndexArn", (struct api_arn){t->region, t->name, "index", x->name});
 }
 
-static void put_global(struct tc_buf *out, const struct api_index_description *x) {
+static void put_status(struct tc_buf *out, const struct api_index_description *x) {
     json_add_string(out, "IndexStatus", api__table_status(x->status));
     if (x->shows_backfilling)
         json_add_bool(out, "Backfilling", x->backfilling);
-    put_throughput(out, x);
-    put_maxima(out, x);
+}
+
+static void put_vector(struct tc_buf *out, const struct api_index_description *x) {
+    static const char *const distances[] = {
+        [API_DISTANCE_COSINE] = "COSINE",
+        [API_DISTANCE_DOT_PRODUCT] = "DOT_PRODUCT",
+        [API_DISTANCE_EUCLIDEAN] = "EUCLIDEAN",
+    };
+    json_add_object(out, "VectorAttribute");
+    json_add_string(out, "AttributeName", x->vector_attribute);
+    json_close(out, "}");
+    json_add_u64(out, "Dimensions", x->dimensions);
+    json_add_text(out, "DistanceFunction", distances[x->distance]);
 }
 
 static void put_settings(struct tc_buf *out, const struct api_index_description *x) {
     json_add_string(out, "IndexName", x->name);
     put_keys(out, x);
     put_projection(out, x);
+    if (x->kind == API_INDEX_VECTOR)
+        put_vector(out, x);
 }
 
 static void put_index(struct tc_buf *out, const struct api_table_description *t,
                       const struct api_index_description *x) {
     put_settings(out, x);
-    if (x->global)
-        put_global(out, x);
-    if (x->global && (!t->creating || x->warm_asked))
-        put_warm(out, x);
+    if (x->kind != API_INDEX_LOCAL)
+        put_status(out, x);
+    if (x->kind == API_INDEX_GLOBAL) {
+        put_throughput(out, x);
+        put_maxima(out, x);
+        if (!t->creating || x->warm_asked)
+            put_warm(out, x);
+    }
     json_add_u64(out, "IndexSizeBytes", x->size_bytes);
     json_add_u64(out, "ItemCount", x->item_count);
     put_arn(out, t, x);
@@ -96,22 +118,31 @@ static void put_index_definition(struct tc_buf *out, const struct api_table_desc
                                  const struct api_index_description *x) {
     (void)t;
     put_settings(out, x);
-    if (!x->global)
+    if (x->kind != API_INDEX_GLOBAL)
         return;
     api__member_units(out, x->on_demand, x->read_units, x->write_units);
     put_maxima(out, x);
 }
 
-static void member_list(struct tc_buf *out, const char *member,
-                        const struct api_table_description *t, bool global,
+const char *api__index_list_name(enum api_index_kind kind) {
+    static const char *const names[] = {
+        [API_INDEX_LOCAL] = "LocalSecondaryIndexes",
+        [API_INDEX_GLOBAL] = "GlobalSecondaryIndexes",
+        [API_INDEX_VECTOR] = "VectorIndexes",
+    };
+    return names[kind];
+}
+
+static void member_list(struct tc_buf *out, const struct api_table_description *t,
+                        enum api_index_kind kind,
                         void (*put)(struct tc_buf *out, const struct api_table_description *t,
                                     const struct api_index_description *x)) {
     bool any = false;
     for (size_t i = 0; i < t->index_count; i++) {
-        if (t->indexes[i].global != global)
+        if (t->indexes[i].kind != kind)
             continue;
         if (!any)
-            json_add_array(out, member);
+            json_add_array(out, api__index_list_name(kind));
         any = true;
         json_add_object(out, NULL);
         put(out, t, &t->indexes[i]);
@@ -121,12 +152,12 @@ static void member_list(struct tc_buf *out, const char *member,
         json_close(out, "]");
 }
 
-void api__member_indexes(struct tc_buf *out, const char *member,
-                         const struct api_table_description *t, bool global) {
-    member_list(out, member, t, global, put_index);
+void api__member_indexes(struct tc_buf *out, const struct api_table_description *t) {
+    for (enum api_index_kind kind = API_INDEX_LOCAL; kind <= API_INDEX_VECTOR; kind++)
+        member_list(out, t, kind, put_index);
 }
 
-void api__member_index_settings(struct tc_buf *out, const char *member,
-                                const struct api_table_description *t, bool global) {
-    member_list(out, member, t, global, put_index_definition);
+void api__member_index_settings(struct tc_buf *out, const struct api_table_description *t) {
+    for (enum api_index_kind kind = API_INDEX_LOCAL; kind <= API_INDEX_VECTOR; kind++)
+        member_list(out, t, kind, put_index_definition);
 }

@@ -180,8 +180,7 @@ void api_write_table(struct tc_buf *out, const char *member,
     api__member_maxima(out, t);
     write_warm(out, t);
     if (!t->deleting) {
-        api__member_indexes(out, "LocalSecondaryIndexes", t, /* global= */ false);
-        api__member_indexes(out, "GlobalSecondaryIndexes", t, /* global= */ true);
+        api__member_indexes(out, t);
     }
     api__member_stream_specification(out, "StreamSpecification", t);
     api__member_latest_stream(out, t);

@@ -86,7 +86,7 @@ static const struct api_field table_rows[] = {
     STRUCT_ROW("OnDemandThroughput", api_create_table, on_demand, &api__shape_on_demand),
     STRUCT_ROW("SSESpecification", api_create_table, sse, &api__shape_sse),
     LIST_ROW("GlobalSecondaryIndexes", api_create_table, global_indexes, &api__shape_global_index),
-    REFUSED_ROW("VectorIndexes"),
+    LIST_ROW("VectorIndexes", api_create_table, vector_indexes, &api__shape_vector_index),
 };
 LOCAL_SHAPE(table_shape, table_rows, api_create_table, "TableCreationParameters");
 

@@ -158,7 +158,7 @@ static void member_table(struct tc_buf *out, const struct api_table_description 
         json_add_string(out, "KMSMasterKeyId", t->kms_key);
         json_close(out, "}");
     }
-    api__member_index_settings(out, "GlobalSecondaryIndexes", t, /* global= */ true);
+    api__member_index_settings(out, t);
     json_close(out, "}");
 }
 

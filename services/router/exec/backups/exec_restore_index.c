@@ -1,5 +1,6 @@
 /* The indexes of a restored table: all of the source's, or the subset that the request lists. */
 #include "base/alloc.h"
+#include "router/api/tables/api_check_index.h"
 #include "router/exec/backups/exec_recovery.h"
 #include "router/exec/indexes/exec_table_index.h"
 
@@ -13,17 +14,19 @@ static const struct api_index *find_requested_index(const struct api_list *list,
 
 static bool same_keys(const struct api_index *requested, const Tercet__Pb__IndexDescriptor *x) {
     const struct api_key_element *k = requested->key_schema.items;
-    if (requested->key_schema.count != x->n_hash_keys + x->n_range_keys)
+    if (requested->key_schema.count != schema_element_count(x))
         return false;
-    for (size_t i = 0; i < requested->key_schema.count; i++) {
-        bool hash = i < x->n_hash_keys;
-        const Tercet__Pb__KeyAttribute *own =
-            hash ? x->hash_keys[i] : x->range_keys[i - x->n_hash_keys];
-        if (k[i].type != (hash ? API_KEY_HASH : API_KEY_RANGE) ||
-            !tc_slice_eq(k[i].name, proto_slice(own->name)))
+    for (size_t i = 0; i < requested->key_schema.count; i++)
+        if ((k[i].type == API_KEY_HASH) != schema_element_is_hash(x, i) ||
+            !tc_slice_eq(k[i].name, proto_slice(schema_element(x, i)->name)))
             return false;
-    }
     return true;
+}
+
+static bool same_vector(const struct api_index *requested, const Tercet__Pb__VectorDefinition *v) {
+    return tc_slice_eq(requested->vector->name, proto_slice(v->attribute)) &&
+           requested->dimensions.value == v->dimensions &&
+           requested->distance == exec__vector_distance(v);
 }
 
 static bool projects_attribute(const Tercet__Pb__IndexDescriptor *x, struct tc_slice name) {
@@ -48,23 +51,24 @@ static bool same_projection(const struct api_projection *p, const Tercet__Pb__In
     return true;
 }
 
-static bool source_has_index(const Tercet__Pb__TableDescriptor *from, bool global,
+static bool source_has_index(const Tercet__Pb__TableDescriptor *from, enum api_index_kind kind,
                              const struct api_index *requested) {
     for (size_t i = 0; i < from->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = from->indexes[i];
-        if (x->global == global && x->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING &&
+        if (exec__index_kind(x) == kind && x->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING &&
             tc_slice_eq(requested->name, tc_slice_str(x->name)))
-            return same_keys(requested, x) && same_projection(requested->projection, x);
+            return same_keys(requested, x) && same_projection(requested->projection, x) &&
+                   (x->vector == NULL || same_vector(requested, x->vector));
     }
     return false;
 }
 
 static enum api_error check_requested_indexes(const struct exec_settings *c,
-                                              const struct api_list *list, bool global,
+                                              const struct api_list *list, enum api_index_kind kind,
                                               const Tercet__Pb__TableDescriptor *from) {
     const struct api_index *requested = list->items;
     for (size_t i = 0; i < list->count; i++)
-        if (!source_has_index(from, global, &requested[i]))
+        if (!source_has_index(from, kind, &requested[i]))
             return exec__reject(c->diag, API_VALIDATION,
                                 EXEC_INVALID_VALUES
                                 "The table that is restored has no such index: %.*s",
@@ -132,15 +136,19 @@ static void reset_index_state(const struct exec_settings *c, uint32_t id,
 enum api_error exec__restore_indexes(const struct exec_settings *c, const struct api_restore *in,
                                      Tercet__Pb__TableDescriptor *from,
                                      Tercet__Pb__TableDescriptor *d) {
-    enum api_error error =
-        check_requested_indexes(c, &in->global_indexes, /* global= */ true, from);
-    if (error == API_OK)
-        error = check_requested_indexes(c, &in->local_indexes, /* global= */ false, from);
+    const struct api_list *const lists[] = {
+        [API_INDEX_LOCAL] = &in->local_indexes,
+        [API_INDEX_GLOBAL] = &in->global_indexes,
+        [API_INDEX_VECTOR] = &in->vector_indexes,
+    };
+    enum api_error error = API_OK;
+    for (enum api_index_kind kind = API_INDEX_LOCAL; !error && kind <= API_INDEX_VECTOR; kind++)
+        error = check_requested_indexes(c, lists[kind], kind, from);
     d->indexes = tc_calloc(from->n_indexes + 1, sizeof *d->indexes);
     size_t left = 0;
     for (size_t i = 0; i < from->n_indexes; i++) {
         Tercet__Pb__IndexDescriptor *x = from->indexes[i];
-        const struct api_list *list = x->global ? &in->global_indexes : &in->local_indexes;
+        const struct api_list *list = lists[exec__index_kind(x)];
         const struct api_index *requested = find_requested_index(list, x->name);
         if (error || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING ||
             (list->set && requested == NULL)) {
@@ -149,7 +157,10 @@ enum api_error exec__restore_indexes(const struct exec_settings *c, const struct
         }
         d->indexes[d->n_indexes++] = x;
         reset_index_state(c, (uint32_t)d->n_indexes, x);
-        if (x->global)
+        if (x->vector && !exec__is_on_demand(d))
+            error =
+                exec__reject(c->diag, API_VALIDATION, EXEC_INVALID_VALUES API_VECTOR_BILLING_TEXT);
+        else if (schema_is_gsi(x))
             error = set_throughput(c, requested, exec__is_on_demand(d), x);
     }
     from->n_indexes = left;

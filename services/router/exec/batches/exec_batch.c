@@ -13,7 +13,7 @@ static void free_batch(void *state) {
     for (size_t i = 0; i < b->part_count; i++) {
         tc_buf_deinit(&b->parts[i].key);
         tc_buf_deinit(&b->parts[i].item);
-        free(b->parts[i].index_mu);
+        free(b->parts[i].index_costs);
         free(b->parts[i].message);
     }
     for (size_t i = 0; i < b->table_count; i++) {
@@ -71,9 +71,9 @@ static void charge_indexes(struct part *p, const Tercet__Pb__ItemReply *reply) {
     p->collection_bytes = reply->collection_bytes;
     if (reply->n_index_units == 0)
         return;
-    p->index_mu = tc_calloc(INDEX_DEFS_MAX, sizeof *p->index_mu);
+    p->index_costs = tc_calloc(INDEX_DEFS_MAX, sizeof *p->index_costs);
     exec__indexes_charge(p->batch->op->exec, p->batch->tables[p->table_index].table->descriptor,
-                         reply->index_units, reply->n_index_units, p->index_mu);
+                         reply->index_units, reply->n_index_units, p->index_costs);
 }
 
 /* Keep an item until the response is written. An item beyond the size of a response, or for which

@@ -27,7 +27,7 @@ struct part {
     char *message;                 /* malloc'd text of storage's error, or NULL */
     struct exec_throttle throttle; /* with TC_ETHROTTLED */
     uint64_t cost_mu;
-    uint64_t *index_mu; /* malloc'd array of INDEX_DEFS_MAX, if a write changed indexes */
+    uint64_t *index_costs; /* malloc'd array of INDEX_DEFS_MAX, if a write changed indexes */
     uint64_t collection_bytes;
     struct route_call call;
 };

@@ -29,8 +29,8 @@ static struct api_consumed consumed_with_indexes(const struct batch *b, size_t t
     uint64_t sums[INDEX_DEFS_MAX] = {0};
     for (size_t i = 0; i < b->part_count; i++)
         for (size_t k = 0;
-             b->parts[i].table_index == table && b->parts[i].index_mu && k < INDEX_DEFS_MAX; k++)
-            sums[k] += b->parts[i].index_mu[k];
+             b->parts[i].table_index == table && b->parts[i].index_costs && k < INDEX_DEFS_MAX; k++)
+            sums[k] += b->parts[i].index_costs[k];
     return exec__indexes_consumed(b->op, b->tables[table].table->descriptor, detail, table_mu,
                                   sums);
 }

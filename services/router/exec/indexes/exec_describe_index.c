@@ -6,7 +6,7 @@ static void *alloc_array(struct exec_op *op, size_t count, size_t size) {
     return p;
 }
 
-/* ---- AttributeDefinitions: the table and index keys, sorted by name, without duplicates */
+/* ---- AttributeDefinitions: all keys and filters, sorted by name, without duplicates */
 
 static void insert_definition(struct api_table_description *t, struct api_table_key *list,
                               const Tercet__Pb__KeyAttribute *k) {
@@ -26,31 +26,33 @@ static void add_definitions(struct exec_op *op, const Tercet__Pb__TableDescripto
                             struct api_table_description *t) {
     size_t most = d->n_keys;
     for (size_t i = 0; i < d->n_indexes; i++)
-        most += d->indexes[i]->n_hash_keys + d->indexes[i]->n_range_keys;
+        most += schema_element_count(d->indexes[i]);
     struct api_table_key *list = alloc_array(op, most, sizeof *list);
     t->definitions = list;
     for (size_t i = 0; i < d->n_keys; i++)
         insert_definition(t, list, d->keys[i]);
-    for (size_t i = 0; i < d->n_indexes; i++) {
-        const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        for (size_t k = 0; k < x->n_hash_keys; k++)
-            insert_definition(t, list, x->hash_keys[k]);
-        for (size_t k = 0; k < x->n_range_keys; k++)
-            insert_definition(t, list, x->range_keys[k]);
-    }
+    for (size_t i = 0; i < d->n_indexes; i++)
+        for (size_t k = 0; k < schema_element_count(d->indexes[i]); k++)
+            insert_definition(t, list, schema_element(d->indexes[i], k));
 }
 
 /* ---- one index */
 
 static void add_keys(struct exec_op *op, const Tercet__Pb__IndexDescriptor *x,
                      struct api_index_description *ret) {
-    struct tc_slice *names = alloc_array(op, x->n_hash_keys + x->n_range_keys, sizeof *names);
-    ret->keys = names;
-    ret->hash_count = x->n_hash_keys;
-    for (size_t i = 0; i < x->n_hash_keys; i++)
-        names[ret->key_count++] = proto_slice(x->hash_keys[i]->name);
-    for (size_t i = 0; i < x->n_range_keys; i++)
-        names[ret->key_count++] = proto_slice(x->range_keys[i]->name);
+    ret->key_count = schema_element_count(x);
+    struct api_key_element *keys = alloc_array(op, ret->key_count, sizeof *keys);
+    for (size_t i = 0; i < ret->key_count; i++) {
+        keys[i].name = proto_slice(schema_element(x, i)->name);
+        keys[i].type = schema_element_is_hash(x, i) ? API_KEY_HASH : API_KEY_RANGE;
+    }
+    ret->keys = keys;
+}
+
+static void add_vector(const Tercet__Pb__VectorDefinition *v, struct api_index_description *ret) {
+    ret->vector_attribute = proto_slice(v->attribute);
+    ret->dimensions = v->dimensions;
+    ret->distance = exec__vector_distance(v);
 }
 
 static void add_projection(struct exec_op *op, const Tercet__Pb__IndexDescriptor *x,
@@ -98,7 +100,7 @@ static void add_index(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                       struct api_index_description *ret) {
     *ret = (struct api_index_description){
         .name = tc_slice_str(x->name),
-        .global = x->global,
+        .kind = exec__index_kind(x),
         .status = (enum api_table_status)x->status,
         .backfilling = x->backfilling,
         /* Backfilling is reported only for an index that is added to an existing table. */
@@ -107,7 +109,10 @@ static void add_index(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
     };
     add_keys(op, x, ret);
     add_projection(op, x, ret);
-    add_throughput(x, exec__is_on_demand(d), exec_wall_ms(op->exec), ret);
+    if (x->vector)
+        add_vector(x->vector, ret);
+    else
+        add_throughput(x, exec__is_on_demand(d), exec_wall_ms(op->exec), ret);
     add_count(x, count, ret);
 }
 

@@ -150,7 +150,7 @@ static size_t key_names(const struct exec_index *x,
 bool exec__index_is_readable(const struct exec_op *op) {
     const Tercet__Pb__IndexDescriptor *x =
         schema_live_index(op->table->descriptor, page_request(op)->index_name);
-    return x != NULL && x->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING;
+    return x != NULL && x->vector == NULL && x->status != TERCET__PB__TABLE_STATUS__TABLE_CREATING;
 }
 
 bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_index) {
@@ -159,6 +159,11 @@ bool exec__index_find(struct exec_op *op, bool query, struct exec_index **ret_in
     const Tercet__Pb__IndexDescriptor *descriptor = schema_live_index(d, name);
     if (descriptor == NULL)
         return refuse_read(op, "The table does not have the specified index: ", name, "");
+    if (descriptor->vector) /* only one of DynamoDB's two messages ends with a period */
+        return refuse_read(op,
+                           query ? "Query operation not supported on this index type."
+                                 : "Scan operation not supported on this index type",
+                           TC_SLICE_LIT(""), "");
     if (descriptor->status == TERCET__PB__TABLE_STATUS__TABLE_CREATING)
         return refuse_read(op, "Cannot read from backfilling global secondary index: ", name, "");
     struct exec_index *x = tc_arena_calloc(op->req->arena, 1, sizeof *x);

@@ -57,16 +57,16 @@ struct api_consumed exec__index_consumed(struct exec_op *op, const struct exec_i
 const Tercet__Pb__IndexDescriptor *exec__throttled_index(struct exec *e,
                                                          const Tercet__Pb__TableDescriptor *d);
 /* Charge the index costs of a write. A global index pays its own cost, and the table pays for a
- * local index. Adds the cost of d->indexes[i] to index_mu[i] unless index_mu is NULL. Returns the
- * total. */
-uint64_t exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                              Tercet__Pb__IndexUnits *const *units, size_t count,
-                              uint64_t index_mu[INDEX_DEFS_MAX]);
+ * local index. Adds the cost of d->indexes[i] to index_costs[i]. That cost is in milli-units,
+ * except for a vector index, whose bytes are only reported. */
+void exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                          Tercet__Pb__IndexUnits *const *units, size_t count,
+                          uint64_t index_costs[INDEX_DEFS_MAX]);
 /* Build the ConsumedCapacity of a table and its indexes, in the request's arena. Its total is
- * table_mu plus all of index_mu. */
+ * table_mu plus the units in index_costs. */
 struct api_consumed exec__indexes_consumed(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                            unsigned detail, uint64_t table_mu,
-                                           const uint64_t index_mu[INDEX_DEFS_MAX]);
+                                           const uint64_t index_costs[INDEX_DEFS_MAX]);
 bool exec__has_local_index(const Tercet__Pb__TableDescriptor *d);
 /* Describe the item collection of an item or key, for ReturnItemCollectionMetrics. */
 struct api_collection exec__collection(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,

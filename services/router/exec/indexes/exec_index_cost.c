@@ -1,5 +1,6 @@
 /* Capacity accounting for reads and writes of secondary indexes. */
 #include "router/exec/indexes/exec_index.h"
+#include "router/exec/indexes/exec_table_index.h"
 
 static struct api_consumed with_index(struct exec_op *op, unsigned detail,
                                       const struct exec_index *x, uint64_t mu, uint64_t table_mu) {
@@ -8,7 +9,8 @@ static struct api_consumed with_index(struct exec_op *op, unsigned detail,
         return consumed;
     struct api_index_consumed *part = tc_arena_calloc(op->req->arena, 1, sizeof *part);
     TC_ASSERT(part != NULL);
-    *part = (struct api_index_consumed){x->def->name, x->def->global, mu};
+    *part = (struct api_index_consumed){
+        .name = x->def->name, .kind = exec__index_kind(x->descriptor), .units_mu = mu};
     consumed.indexes = part;
     consumed.index_count = 1;
     return consumed;
@@ -28,7 +30,7 @@ const Tercet__Pb__IndexDescriptor *exec__throttled_index(struct exec *e,
                                                          const Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        if (x->global && x->table_id != 0 && !exec__admit(e, d, x, /* write= */ true))
+        if (schema_is_gsi(x) && x->table_id != 0 && !exec__admit(e, d, x, /* write= */ true))
             return x;
     }
     return NULL;
@@ -41,38 +43,43 @@ static size_t position_of(const Tercet__Pb__TableDescriptor *d, uint32_t id) {
     return INDEX_DEFS_MAX; /* storage knows an index that the cached record does not have yet */
 }
 
-uint64_t exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
-                              Tercet__Pb__IndexUnits *const *units, size_t count,
-                              uint64_t index_mu[INDEX_DEFS_MAX]) {
-    uint64_t sum = 0;
+void exec__indexes_charge(struct exec *e, const Tercet__Pb__TableDescriptor *d,
+                          Tercet__Pb__IndexUnits *const *units, size_t count,
+                          uint64_t index_costs[INDEX_DEFS_MAX]) {
     for (size_t i = 0; i < count; i++) {
         size_t at = position_of(d, units[i]->id);
         uint64_t mu = (uint64_t)units[i]->units * CAPACITY_UNIT_MU;
         if (at == INDEX_DEFS_MAX)
             continue;
-        exec__charge(e, d, d->indexes[at], /* write= */ true, mu);
-        if (index_mu)
-            index_mu[at] += mu;
-        sum += mu;
+        if (d->indexes[at]->vector) {
+            index_costs[at] += units[i]->units;
+        } else {
+            exec__charge(e, d, d->indexes[at], /* write= */ true, mu);
+            index_costs[at] += mu;
+        }
     }
-    return sum;
 }
 
 struct api_consumed exec__indexes_consumed(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                                            unsigned detail, uint64_t table_mu,
-                                           const uint64_t index_mu[INDEX_DEFS_MAX]) {
+                                           const uint64_t index_costs[INDEX_DEFS_MAX]) {
     struct api_consumed c = {
         .detail = detail, .table_name = tc_slice_str(d->name), .units_mu = table_mu};
     struct api_index_consumed *parts =
         tc_arena_calloc(op->req->arena, INDEX_DEFS_MAX, sizeof *parts);
     TC_ASSERT(parts != NULL);
     for (size_t i = 0; i < d->n_indexes && i < INDEX_DEFS_MAX; i++) {
-        if (index_mu[i] == 0)
+        if (index_costs[i] == 0)
             continue;
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        parts[c.index_count++] =
-            (struct api_index_consumed){tc_slice_str(x->name), x->global, index_mu[i]};
-        c.units_mu += index_mu[i];
+        struct api_index_consumed *part = &parts[c.index_count++];
+        part->name = tc_slice_str(x->name);
+        part->kind = exec__index_kind(x);
+        if (x->vector)
+            part->vector_bytes = index_costs[i];
+        else
+            part->units_mu = index_costs[i];
+        c.units_mu += part->units_mu;
     }
     c.indexes = parts;
     return c;

@@ -12,30 +12,15 @@ const char *exec__attribute_type(const struct api_list *definitions, struct tc_s
     return "S"; /* the decoder's rules made sure that every key attribute is defined */
 }
 
-static const char *type_in_use(const Tercet__Pb__TableDescriptor *d, struct tc_slice name) {
-    for (size_t i = 0; i < d->n_keys; i++)
-        if (tc_slice_eq(proto_slice(d->keys[i]->name), name))
-            return d->keys[i]->type;
-    for (size_t i = 0; i < d->n_indexes; i++) {
-        const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        for (size_t k = 0; k < x->n_hash_keys; k++)
-            if (tc_slice_eq(proto_slice(x->hash_keys[k]->name), name))
-                return x->hash_keys[k]->type;
-        for (size_t k = 0; k < x->n_range_keys; k++)
-            if (tc_slice_eq(proto_slice(x->range_keys[k]->name), name))
-                return x->range_keys[k]->type;
-    }
-    return NULL;
-}
-
-/* An attribute that is already a key of the table or an index keeps its existing type. */
+/* An attribute that the table or an index already uses keeps its existing type. */
 static Tercet__Pb__KeyAttribute *new_key(const struct api_list *definitions, struct tc_slice name,
                                          const Tercet__Pb__TableDescriptor *d) {
-    const char *now = type_in_use(d, name);
+    const Tercet__Pb__KeyAttribute *now = schema_find_definition(d, name);
     Tercet__Pb__KeyAttribute *k = tc_calloc(1, sizeof *k);
     tercet__pb__key_attribute__init(k);
     exec__set_attribute_name(&k->name, name);
-    exec__set_text(&k->type, tc_slice_str(now ? now : exec__attribute_type(definitions, name)));
+    exec__set_text(&k->type,
+                   tc_slice_str(now ? now->type : exec__attribute_type(definitions, name)));
     return k;
 }
 
@@ -46,8 +31,12 @@ static void set_keys(Tercet__Pb__IndexDescriptor *x, const struct api_index *req
     x->range_keys = tc_calloc(requested->key_schema.count, sizeof *x->range_keys);
     for (size_t i = 0; i < requested->key_schema.count; i++) {
         Tercet__Pb__KeyAttribute *key = new_key(definitions, k[i].name, d);
+        if (k[i].type == API_KEY_HASH && x->vector)
+            x->vector->hash_position = (uint32_t)i;
         if (k[i].type == API_KEY_HASH)
             x->hash_keys[x->n_hash_keys++] = key;
+        else if (x->vector)
+            x->vector->filters[x->vector->n_filters++] = key;
         else
             x->range_keys[x->n_range_keys++] = key;
     }
@@ -81,9 +70,12 @@ enum api_error exec__index_add(const struct exec_settings *c, const struct api_i
     x->status = TERCET__PB__TABLE_STATUS__TABLE_CREATING;
     x->created_ms = c->now_ms;
     exec__set_text(&x->name, requested->name);
+    x->vector = requested->vector ? exec__new_vector(requested) : NULL;
     set_keys(x, requested, definitions, d);
     set_projection(x, requested->projection);
     append_index(d, x);
+    if (x->vector)
+        return API_OK;
     enum api_error error =
         requested->throughput ? exec__index_set_units(c, requested->throughput, x) : API_OK;
     return error ? error
@@ -94,12 +86,15 @@ enum api_error exec__index_add(const struct exec_settings *c, const struct api_i
 
 enum api_error exec__add_indexes(const struct exec_settings *c, const struct api_create_table *in,
                                  Tercet__Pb__TableDescriptor *d) {
-    const struct api_index *local = in->local_indexes.items, *global = in->global_indexes.items;
+    const struct api_index *local = in->local_indexes.items, *global = in->global_indexes.items,
+                           *vector = in->vector_indexes.items;
     enum api_error error = API_OK;
     for (size_t i = 0; error == API_OK && i < in->local_indexes.count; i++)
         error = exec__index_add(c, &local[i], /* global= */ false, &in->attribute_definitions, d);
     for (size_t i = 0; error == API_OK && i < in->global_indexes.count; i++)
         error = exec__index_add(c, &global[i], /* global= */ true, &in->attribute_definitions, d);
+    for (size_t i = 0; error == API_OK && i < in->vector_indexes.count; i++)
+        error = exec__index_add(c, &vector[i], /* global= */ true, &in->attribute_definitions, d);
     if (d->n_indexes)
         d->schema_version = 1;
     return error;

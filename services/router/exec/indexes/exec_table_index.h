@@ -4,14 +4,19 @@
 
 #include "router/exec/tables/exec_table.h"
 
+#include "schema/indexes.h"
 #include "schema/schema.h"
 
 #define EXEC_INVALID_VALUES "One or more parameter values were invalid: "
 
+static inline enum api_index_kind exec__index_kind(const Tercet__Pb__IndexDescriptor *x) {
+    return x->vector ? API_INDEX_VECTOR : x->global ? API_INDEX_GLOBAL : API_INDEX_LOCAL;
+}
+
 /* Return "S", "N" or "B", the type that AttributeDefinitions gives to a key attribute. */
 const char *exec__attribute_type(const struct api_list *definitions, struct tc_slice name);
 /* Add an index in the CREATING state. The caller has checked that its name is unused and its keys
- * are defined. On error, `d` must not be stored. */
+ * are defined. `global` is also true for a vector index. On error, `d` must not be stored. */
 enum api_error exec__index_add(const struct exec_settings *c, const struct api_index *requested,
                                bool global, const struct api_list *definitions,
                                Tercet__Pb__TableDescriptor *d);
@@ -20,7 +25,8 @@ enum api_error exec__add_indexes(const struct exec_settings *c, const struct api
                                  Tercet__Pb__TableDescriptor *d);
 
 /* ---- exec_table_index_change.c */
-/* Apply GlobalSecondaryIndexUpdates. Call this after any change of the table's billing mode. */
+/* Apply GlobalSecondaryIndexUpdates and VectorIndexUpdates. Call this after any change of the
+ * table's billing mode. */
 enum api_error exec__change_indexes(const struct exec_settings *c,
                                     const struct api_update_table *in,
                                     Tercet__Pb__TableDescriptor *d);
@@ -28,6 +34,27 @@ enum api_error exec__change_indexes(const struct exec_settings *c,
  * is allowed even while the table is UPDATING. */
 bool exec__deletes_new_index(const struct api_update_table *in,
                              const Tercet__Pb__TableDescriptor *d);
+
+/* ---- exec_table_vector.c */
+/* Return the allocated definition of a requested vector index, with room for its filters. */
+Tercet__Pb__VectorDefinition *exec__new_vector(const struct api_index *requested);
+enum api_distance exec__vector_distance(const Tercet__Pb__VectorDefinition *v);
+/* Check that an existing table can take this vector index. */
+enum api_error exec__check_new_vector(const struct exec_settings *c,
+                                      const struct api_index *requested,
+                                      const Tercet__Pb__TableDescriptor *d);
+/* Check that no key or filter of a new index is the vector attribute of an existing one. */
+enum api_error exec__check_scalar_elements(const struct exec_settings *c,
+                                           const struct api_index *requested,
+                                           const struct api_list *definitions,
+                                           const Tercet__Pb__TableDescriptor *d);
+/* Reject the creation or deletion of an index during that of another, if either is a vector index.
+ */
+enum api_error exec__check_vector_overlap(struct tc_buf *diag, const struct api_update_table *in,
+                                          const Tercet__Pb__TableDescriptor *d);
+/* Call `then`, unless the list has an entry and the format level is too low for vector indexes. */
+void exec__require_vectors(struct exec_op *op, const struct api_list *requested,
+                           void (*then)(struct exec_op *op));
 
 /* ---- exec_index_throughput.c */
 enum api_error exec__index_set_units(const struct exec_settings *c,

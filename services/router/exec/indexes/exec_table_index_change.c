@@ -1,4 +1,4 @@
-/* Applies UpdateTable's changes of global indexes to a table record. */
+/* Applies UpdateTable's changes of global and vector indexes to a table record. */
 #include "core/index/index.h"
 #include "router/exec/indexes/exec_table_index.h"
 
@@ -8,10 +8,10 @@ static enum api_error check_room(const struct exec_settings *c, const struct api
                                  const Tercet__Pb__TableDescriptor *d) {
     size_t globals = 0, projected = requested->projection->attributes.count;
     for (size_t i = 0; i < d->n_indexes; i++) {
-        globals += d->indexes[i]->global ? 1 : 0;
+        globals += schema_is_gsi(d->indexes[i]);
         projected += d->indexes[i]->n_attributes;
     }
-    if (globals >= INDEX_GLOBAL_MAX)
+    if (globals >= INDEX_GLOBAL_MAX && requested->vector == NULL)
         return exec__reject(c->diag, API_LIMIT_EXCEEDED,
                             "GlobalSecondaryIndex count exceeds the per-table limit of 20");
     if (projected > INDEX_ATTRIBUTES_MAX)
@@ -45,7 +45,10 @@ static enum api_error create_index(const struct exec_settings *c, const struct a
     if (schema_find_index(d, requested->name))
         return exec__reject(c->diag, API_VALIDATION,
                             "Attempting to create an index which already exists");
-    enum api_error error = check_mode(c, requested, exec__is_on_demand(d));
+    enum api_error error = requested->vector ? exec__check_new_vector(c, requested, d)
+                                             : check_mode(c, requested, exec__is_on_demand(d));
+    if (error == API_OK)
+        error = exec__check_scalar_elements(c, requested, &in->attribute_definitions, d);
     if (error == API_OK)
         error = check_room(c, requested, d);
     return error ? error
@@ -60,9 +63,9 @@ static enum api_error refuse_absent(const struct exec_settings *c, struct tc_sli
 }
 
 static enum api_error delete_index(const struct exec_settings *c, struct tc_slice name,
-                                   Tercet__Pb__TableDescriptor *d) {
+                                   enum api_index_kind kind, Tercet__Pb__TableDescriptor *d) {
     Tercet__Pb__IndexDescriptor *x = schema_find_index(d, name);
-    if (x == NULL || !x->global)
+    if (x == NULL || exec__index_kind(x) != kind)
         return refuse_absent(c, name, d);
     if (x->status != TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         schema_delete_index(d, x);
@@ -102,7 +105,7 @@ static enum api_error update_index(const struct exec_settings *c,
                                    Tercet__Pb__TableDescriptor *d) {
     Tercet__Pb__IndexDescriptor *x = schema_find_index(d, requested->name);
     enum api_error error = API_OK;
-    if (x == NULL || !x->global || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
+    if (x == NULL || !schema_is_gsi(x) || x->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING)
         return refuse_absent(c, requested->name, d);
     if (requested->throughput && exec__is_on_demand(d))
         return exec__reject(c->diag, API_VALIDATION,
@@ -126,7 +129,7 @@ static enum api_error follow_billing(const struct exec_settings *c, bool switche
                                      Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_indexes; i++) {
         Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        if (!x->global)
+        if (!schema_is_gsi(x))
             continue;
         if (switched && x->status == TERCET__PB__TABLE_STATUS__TABLE_ACTIVE)
             x->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
@@ -152,17 +155,22 @@ enum api_error exec__change_indexes(const struct exec_settings *c,
         if (u[i].create)
             error = create_index(c, in, u[i].create, d);
         else if (u[i].del)
-            error = delete_index(c, u[i].del->name, d);
+            error = delete_index(c, u[i].del->name, API_INDEX_GLOBAL, d);
         else
             error = update_index(c, u[i].update, d);
     }
+    const struct api_index_update *v = in->vector_updates.items; /* there is at most one */
+    if (error == API_OK && in->vector_updates.count > 0)
+        error = v->create ? create_index(c, in, v->create, d)
+                          : delete_index(c, v->del->name, API_INDEX_VECTOR, d);
     return error ? error : follow_billing(c, in->billing_mode != 0, d);
 }
 
 bool exec__deletes_new_index(const struct api_update_table *in,
                              const Tercet__Pb__TableDescriptor *d) {
-    const struct api_index_update *u = in->index_updates.items;
-    if (in->index_updates.count != 1 || u->del == NULL)
+    const struct api_index_update *u =
+        in->vector_updates.count ? in->vector_updates.items : in->index_updates.items;
+    if (in->index_updates.count + in->vector_updates.count != 1 || u->del == NULL)
         return false;
     const Tercet__Pb__IndexDescriptor *x = schema_find_index(d, u->del->name);
     return x && x->backfilling;

@@ -5,6 +5,7 @@
 #include "router/exec/tables/exec_table.h"
 
 #include "engine/system/system.h"
+#include "schema/indexes.h"
 
 _Static_assert((int)API_INSIGHTS_ALL ==
                        (int)TERCET__PB__INSIGHTS_MODE__INSIGHTS_ACCESSED_AND_THROTTLED &&
@@ -17,7 +18,7 @@ _Static_assert((int)API_INSIGHTS_ALL ==
 static Tercet__Pb__IndexDescriptor *find_index(const Tercet__Pb__TableDescriptor *d,
                                                struct tc_slice name) {
     for (size_t i = 0; i < d->n_indexes; i++)
-        if (d->indexes[i]->global && tc_slice_eq(tc_slice_str(d->indexes[i]->name), name))
+        if (schema_is_gsi(d->indexes[i]) && tc_slice_eq(tc_slice_str(d->indexes[i]->name), name))
             return d->indexes[i];
     return NULL;
 }
@@ -140,7 +141,7 @@ static const Tercet__Pb__IndexDescriptor *next_index(const Tercet__Pb__TableDesc
     const Tercet__Pb__IndexDescriptor *next = NULL;
     for (size_t i = 0; i < d->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = d->indexes[i];
-        if (x->global && tc_slice_cmp(tc_slice_str(x->name), after) > 0 &&
+        if (schema_is_gsi(x) && tc_slice_cmp(tc_slice_str(x->name), after) > 0 &&
             (next == NULL || strcmp(x->name, next->name) < 0))
             next = x;
     }

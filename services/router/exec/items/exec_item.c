@@ -270,12 +270,12 @@ static struct api_consumed charge_indexes(struct exec_op *op, const Tercet__Pb__
                                           uint64_t mu, struct api_collection *ret_collection) {
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
     const struct api_write_item *in = op->req->input;
-    uint64_t index_mu[INDEX_DEFS_MAX] = {0};
-    exec__indexes_charge(op->exec, d, reply->index_units, reply->n_index_units, index_mu);
+    uint64_t index_costs[INDEX_DEFS_MAX] = {0};
+    exec__indexes_charge(op->exec, d, reply->index_units, reply->n_index_units, index_costs);
     if (in->return_collection_metrics == API_METRICS_SIZE && exec__has_local_index(d))
         *ret_collection =
             exec__collection(op, d, in->key.data ? in->key : in->item, reply->collection_bytes);
-    return exec__indexes_consumed(op, d, in->return_capacity, mu, index_mu);
+    return exec__indexes_consumed(op, d, in->return_capacity, mu, index_costs);
 }
 
 /* ---- the call */

@@ -48,10 +48,12 @@ void exec__consumed_add(struct tc_arena *arena, struct api_consumed *total,
         size_t at = 0;
         while (at < total->index_count && !tc_slice_eq(sum[at].name, part->indexes[i].name))
             at++;
-        if (at == total->index_count)
+        if (at == total->index_count) {
             sum[total->index_count++] = part->indexes[i];
-        else
+        } else {
             sum[at].units_mu += part->indexes[i].units_mu;
+            sum[at].vector_bytes += part->indexes[i].vector_bytes;
+        }
     }
 }
 

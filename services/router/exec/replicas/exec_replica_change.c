@@ -1,6 +1,7 @@
 #include "router/exec/replicas/exec_replica_change.h"
 
 #include "router/exec/indexes/exec_table_index.h"
+#include "schema/indexes.h"
 #include "schema/kms_key.h"
 #include "schema/settings.h"
 
@@ -89,7 +90,7 @@ static enum api_error override_index(const struct exec_settings *c,
                                      const Tercet__Pb__TableDescriptor *shared,
                                      struct tc_arena *arena, Tercet__Pb__ReplicaOverrides *o) {
     const Tercet__Pb__IndexDescriptor *x = schema_find_index(shared, in->name);
-    if (x == NULL || !x->global)
+    if (x == NULL || !schema_is_gsi(x))
         return exec__reject(c->diag, API_VALIDATION,
                             "The table does not have the specified global secondary index: %.*s",
                             TC_SLICE_ARGS(in->name));

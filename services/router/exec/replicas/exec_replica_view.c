@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "router/api/replicas/api_replicas.h"
+#include "schema/indexes.h"
 #include "schema/kms_key.h"
 #include "schema/settings.h"
 
@@ -95,7 +96,7 @@ static void describe_overrides(const Tercet__Pb__TableDescriptor *theirs,
     TC_ASSERT(r->indexes != NULL);
     for (size_t i = 0; i < theirs->n_indexes; i++) {
         const Tercet__Pb__IndexDescriptor *x = theirs->indexes[i], *own = ours->indexes[i];
-        if (x->global)
+        if (schema_is_gsi(x))
             r->indexes[r->index_count++] =
                 (struct api_replica_reads){x->name, if_different(x->rcu, own->rcu),
                                            if_different(x->max_read_units, own->max_read_units)};

@@ -8,6 +8,7 @@
 #include "router/api/replicas/api_replicas.h"
 #include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/scaling/exec_scaling.h"
+#include "schema/indexes.h"
 #include "schema/settings.h"
 
 /* ---- parameters */
@@ -185,7 +186,7 @@ static void add_indexes(struct tc_buf *out, const Tercet__Pb__TableDescriptor *s
         const Tercet__Pb__IndexDescriptor *x = settings->indexes[i];
         const Tercet__Pb__IndexDescriptor *own =
             local ? schema_find_index(local, tc_slice_str(x->name)) : NULL;
-        if (!x->global)
+        if (!schema_is_gsi(x))
             continue;
         json_add_object(out, NULL);
         json_add_text(out, "IndexName", x->name);

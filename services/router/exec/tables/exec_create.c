@@ -163,7 +163,12 @@ static void check_encryption(struct exec_op *op) {
     exec__require_encryption(op, in->sse, create_table);
 }
 
-void exec__create_table(struct exec_op *op) {
+static void check_policy(struct exec_op *op) {
     const struct api_create_table *in = op->req->input;
     exec__require_policies(op, in->resource_policy, check_encryption);
+}
+
+void exec__create_table(struct exec_op *op) {
+    const struct api_create_table *in = op->req->input;
+    exec__require_vectors(op, &in->vector_indexes, check_policy);
 }

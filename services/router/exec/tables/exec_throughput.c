@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "router/exec/tables/exec_settings.h"
 #include "router/exec/tables/exec_table.h"
+#include "schema/indexes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -142,6 +143,10 @@ enum api_error exec__set_billing(const struct exec_settings *c, const struct api
                             "One or more parameter values were invalid: Neither ReadCapacityUnits "
                             "nor WriteCapacityUnits can be specified when BillingMode is "
                             "PAY_PER_REQUEST");
+    if (!wanted && schema_vector_index_count(d) > 0)
+        return exec__reject(c->diag, API_VALIDATION,
+                            "One or more parameter values were invalid: Tables with vector indexes "
+                            "must be in PAY_PER_REQUEST mode");
     schema_raise_warm(d, 0, 0); /* preserve the warm throughput of the old billing mode */
     if (wanted)
         return on_demand ? API_OK : to_on_demand(c, d);

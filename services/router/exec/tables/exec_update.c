@@ -45,7 +45,8 @@ static enum api_error refuse_busy(struct exec_op *op, const struct api_update_ta
                             "Attempt to change a resource which is still in use: Index is being "
                             "updated.  Table: %s Index: %s",
                             d->name, index);
-    return exec__require_active(op, d);
+    const enum api_error error = updating ? exec__check_vector_overlap(&op->diag, in, d) : API_OK;
+    return error ? error : exec__require_active(op, d);
 }
 
 static enum api_error apply_settings(const struct exec_settings *c,
@@ -88,8 +89,9 @@ static enum api_error apply_table_update(struct exec_op *op, Tercet__Pb__TableDe
     if (error == API_OK)
         error = apply_settings(&c, in, d);
     /* Only these changes need work by autoadmin. A stream has its own state. */
-    if (error == API_OK && (in->billing_mode || in->throughput ||
-                            (setting && setting->sets_updating) || in->index_updates.count))
+    if (error == API_OK &&
+        (in->billing_mode || in->throughput || (setting && setting->sets_updating) ||
+         in->index_updates.count || in->vector_updates.count))
         d->status = TERCET__PB__TABLE_STATUS__TABLE_UPDATING;
     const bool is_local = setting && setting->scope == SCHEMA_ONE_REGION;
     return error || is_local ? error : exec__change_synchronize(op);
@@ -151,7 +153,7 @@ static void check_and_write(struct exec_op *op, const Tercet__Pb__TableDescripto
         exec__require_encryption(op, in->sse, exec__change_write);
 }
 
-void exec__update_table(struct exec_op *op) {
+static void update_table(struct exec_op *op) {
     const struct api_update_table *in = op->req->input;
     if (in->replica_updates.count > 0) {
         exec__update_replicas(op);
@@ -165,4 +167,9 @@ void exec__update_table(struct exec_op *op) {
                                                  .settles = in->stream != NULL,
                                                  .settle_wait_ms = EXEC_SETTLE_WAIT_MS,
                                                  .respond = respond_updated});
+}
+
+void exec__update_table(struct exec_op *op) {
+    const struct api_update_table *in = op->req->input;
+    exec__require_vectors(op, &in->vector_updates, update_table);
 }

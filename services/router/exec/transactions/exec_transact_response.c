@@ -160,18 +160,18 @@ static uint64_t cost_mu(const struct transact *t, const struct transact_action *
 static struct api_consumed charge_table(struct transact *t, size_t first, unsigned detail) {
     const Tercet__Pb__TableDescriptor *d = t->actions[first].table->descriptor;
     bool write = t->actions[first].write != NULL && !t->replayed;
-    uint64_t index_mu[INDEX_DEFS_MAX] = {0}, total = 0;
+    uint64_t index_costs[INDEX_DEFS_MAX] = {0}, total = 0;
     for (size_t i = first; i < t->count; i++) {
         if (t->actions[i].table->descriptor->table_id != d->table_id)
             continue;
         Tercet__Pb__ItemReply *sizes = sizes_of(&t->actions[i]);
         uint64_t mu = cost_mu(t, &t->actions[i], sizes);
         exec__charge(t->op->exec, d, NULL, write, mu);
-        exec__indexes_charge(t->op->exec, d, sizes->index_units, sizes->n_index_units, index_mu);
+        exec__indexes_charge(t->op->exec, d, sizes->index_units, sizes->n_index_units, index_costs);
         total += mu;
         tercet__pb__item_reply__free_unpacked(sizes, NULL);
     }
-    struct api_consumed c = exec__indexes_consumed(t->op, d, detail, total, index_mu);
+    struct api_consumed c = exec__indexes_consumed(t->op, d, detail, total, index_costs);
     c.split = write ? API_SPLIT_WRITE : API_SPLIT_READ;
     return c;
 }

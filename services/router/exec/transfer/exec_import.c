@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "core/cluster/format_levels.h"
 #include "router/access/access.h"
+#include "router/exec/indexes/exec_table_index.h"
 #include "router/exec/records/exec_level.h"
 #include "router/exec/tables/exec_encryption.h"
 #include "router/exec/transfer/exec_job.h"
@@ -264,12 +265,17 @@ static void check_encryption(struct exec_op *op) {
     exec__require_encryption(op, in->table->sse, prepare_import);
 }
 
-void exec__import(struct exec_op *op) {
+static void check_format(struct exec_op *op) {
     const struct api_import *in = op->req->input;
     if (in->format == API_FORMAT_ION)
         exec__require_level(op, FORMAT_LEVEL_ION_AND_FILTERS, "Ion imports", check_encryption);
     else
         check_encryption(op);
+}
+
+void exec__import(struct exec_op *op) {
+    const struct api_import *in = op->req->input;
+    exec__require_vectors(op, &in->table->vector_indexes, check_format);
 }
 
 /* ---- DescribeImport, ListImports */

@@ -272,16 +272,17 @@ static void index_keys(void **state) {
 static void index_description(void **state) {
     (void)state;
     struct tc_buf out = {0};
-    struct tc_slice keys[] = {TC_SLICE_LIT("x"), TC_SLICE_LIT("y"), TC_SLICE_LIT("r")};
+    struct api_key_element keys[] = {{TC_SLICE_LIT("x"), API_KEY_HASH},
+                                     {TC_SLICE_LIT("y"), API_KEY_HASH},
+                                     {TC_SLICE_LIT("r"), API_KEY_RANGE}};
     struct tc_slice attributes[] = {TC_SLICE_LIT("a")};
     struct api_table_key definitions[] = {{TC_SLICE_LIT("h"), TC_SLICE_LIT("S")},
                                           {TC_SLICE_LIT("x"), TC_SLICE_LIT("N")}};
     struct api_index_description x = {.name = TC_SLICE_LIT("glo"),
-                                      .global = true,
+                                      .kind = API_INDEX_GLOBAL,
                                       .status = API_TABLE_CREATING,
                                       .shows_backfilling = true,
                                       .keys = keys,
-                                      .hash_count = 2,
                                       .key_count = 3,
                                       .projection = API_PROJECTION_INCLUDE,
                                       .attributes = attributes,

@@ -44,9 +44,9 @@ static void single_items(void **state) {
                       "\"CapacityUnits\":2}}}");
     api_write_write_item(&out, item_of(&item, ""), none, (struct api_collection){0});
     expect_json(&out, "{\"Attributes\":{\"k\":{\"S\":\"\"}}}");
-    const struct api_index_consumed parts[] = {{TC_SLICE_LIT("g"), true, 3000},
-                                               {TC_SLICE_LIT("l"), false, 1000},
-                                               {TC_SLICE_LIT("h"), true, 500}};
+    const struct api_index_consumed parts[] = {{TC_SLICE_LIT("g"), API_INDEX_GLOBAL, 3000, 0},
+                                               {TC_SLICE_LIT("l"), API_INDEX_LOCAL, 1000, 0},
+                                               {TC_SLICE_LIT("h"), API_INDEX_GLOBAL, 500, 0}};
     indexes.units_mu = 6500;
     indexes.indexes = parts;
     indexes.index_count = 3;
