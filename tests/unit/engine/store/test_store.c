@@ -301,6 +301,7 @@ int watch_tests(void);
 int link_tests(void);
 int dedup_tests(void);
 int read_tests(void);
+int search_tests(void);
 int turn_tests(void);
 int hold_tests(void);
 int save_tests(void);
@@ -345,6 +346,7 @@ int main(void) {
     failed += link_tests();
     failed += dedup_tests();
     failed += read_tests();
+    failed += search_tests();
     failed += turn_tests();
     failed += hold_tests();
     failed += save_tests();

@@ -1,0 +1,1 @@
+tc_fuzz(vector_search LINK engine_vector)
