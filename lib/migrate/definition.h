@@ -103,7 +103,7 @@ void definition_write_create(const struct definition *d, const char *name, struc
 /* Estimated read units on the source, from the table's size and item count. */
 struct definition_cost {
     uint64_t copy;   /* a strongly consistent Scan */
-    uint64_t verify; /* another, and an eventually consistent read of each item */
+    uint64_t verify; /* another, and a strongly consistent read of each item */
 };
 struct definition_cost definition_cost(const struct definition *d);
 

@@ -188,8 +188,8 @@ bool definition_needs_warm(const struct definition *d) {
 
 struct definition_cost definition_cost(const struct definition *d) {
     const uint64_t scan = max_u64(1, divide_up(d->table.bytes, READ_UNIT_BYTES));
-    return (struct definition_cost){
-        .copy = scan, .verify = scan + divide_up(units_by_key(&d->table, READ_UNIT_BYTES), 2)};
+    return (struct definition_cost){.copy = scan,
+                                    .verify = scan + units_by_key(&d->table, READ_UNIT_BYTES)};
 }
 
 /* ---- CreateTable */

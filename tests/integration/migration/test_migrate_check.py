@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from migration import MARK, STREAM, Migration, create, describe, index, key_schema, stream_view, tags, ttl_attribute
+from migration import MARK, STREAM, Migration, create, describe, index, key_schema, put_all, stream_view, tags, ttl_attribute
 from migration_servers import Dynoxide, Gate
 from waiting import wait_for
 
@@ -103,9 +103,24 @@ def test_what_only_dynamodb_has_and_the_estimates(cluster, db, migration):
     assert findings(table, "not-carried").keys() == {"replicas", "vector indexes", "KMS key", "maximum throughput",
                                                      "Kinesis destination", "stream consumers"}
     assert findings(table, "unknown").keys() == {"resource policy"}
-    assert report["read_units"] == {"copy": 10_000_000, "verify": 15_000_000} and report["seconds"] == 50_000
+    assert report["read_units"] == {"copy": 10_000_000, "verify": 20_000_000} and report["seconds"] == 60_000
     assert report["target"] is None and table["target_state"] is None
-    assert all(part in text for part in ("eu-west-1", "25,000,000", "13:53:20", "six hours", r"key\x1b[2J")), text
+    assert all(part in text for part in ("eu-west-1", "30,000,000", "16:40:00", "six hours", r"key\x1b[2J")), text
+
+
+def test_the_estimate_matches_what_a_copy_consumes(cluster, db, migration):
+    def metered(_, real):
+        status, body = real()
+        consumed = body.get("ConsumedCapacity", [])
+        units.extend(each["CapacityUnits"] for each in (consumed if isinstance(consumed, list) else [consumed]))
+        return status, body
+    units = []
+    create(db, "metered")
+    put_all(db, "metered", [{"pk": {"S": f"{n:098}"}} for n in range(1000)])
+    with Disguise(cluster, DescribeTable=described_with(ItemCount=1000, TableSizeBytes=100_000), Scan=metered, BatchGetItem=metered) as source:
+        estimate = sum(check(migration, "metered", source=source)["read_units"].values())
+        copy(migration, "metered=metered-copy", source, cluster)
+    assert estimate == pytest.approx(sum(units), rel=0.1)
 
 
 def test_states_of_the_target(cluster, db, migration):

@@ -220,9 +220,9 @@ static void costs(const char *description, uint64_t copy, uint64_t verify) {
 static void read_units(void **state) {
     (void)state;
     costs(TABLE(""), 1, 1);
-    costs(TABLE(",'ItemCount':1000,'TableSizeBytes':100000"), 25, 25 + 500);
-    costs(TABLE(",'ItemCount':1000,'TableSizeBytes':4096000"), 1000, 1000 + 500);
-    costs(TABLE(",'ItemCount':1000,'TableSizeBytes':4097000"), 1001, 1001 + 1000);
+    costs(TABLE(",'ItemCount':1000,'TableSizeBytes':100000"), 25, 25 + 1000);
+    costs(TABLE(",'ItemCount':1000,'TableSizeBytes':4096000"), 1000, 1000 + 1000);
+    costs(TABLE(",'ItemCount':1000,'TableSizeBytes':4097000"), 1001, 1001 + 2000);
 }
 
 int main(void) {
