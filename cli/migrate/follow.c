@@ -167,6 +167,26 @@ static bool read_pair(struct run *r, size_t index) {
                      facts[MIGRATE_TARGET].name);
 }
 
+/* From a cutover until `reverse`, neither side has a mark, and only the state shows which is in
+ * use. */
+static bool check_targets_are_unused(const struct run *r) {
+    struct migrate_state s;
+    bool ok = run_peek(r->options, &s);
+    const enum migrate_side used = s.phase == MIGRATE_SWITCHING ? MIGRATE_TARGET : MIGRATE_SOURCE;
+    for (size_t i = 0; ok && i < r->state.table_count; i++) {
+        const struct table_facts *target = &r->tables[i].facts[MIGRATE_TARGET];
+        for (size_t j = 0; ok && j < s.table_count; j++)
+            if (strcmp(s.tables[j].sides[used].id, target->id) == 0)
+                ok = run_error(r,
+                               "according to the state in %s, the application uses %s in the "
+                               "target, and a repair would undo its writes. Check --from and --to, "
+                               "or remove that directory if its migration was abandoned.",
+                               r->options->directory, target->name);
+    }
+    migrate_state_deinit(&s);
+    return ok;
+}
+
 static bool announce_comparison(const struct run *r) {
     const uint64_t *findings = r->status.findings, unsettled = findings[MIGRATE_UNSETTLED],
                    differences = findings[MIGRATE_CHANGED] + findings[MIGRATE_MISSING] +
@@ -181,7 +201,8 @@ static bool announce_comparison(const struct run *r) {
     else if (differences > 0 && r->options->repair)
         run_say(r, "The differences are repaired.");
     else if (differences > 0)
-        return run_error(r, "the tables differ. --repair makes the target equal to the source.");
+        return run_error(r, "the tables differ. --repair makes the target equal to the source, so "
+                            "use it only if no application writes to the target.");
     return unsettled == 0;
 }
 
@@ -190,6 +211,7 @@ int run_verify_alone(struct run *r) {
     bool ok = run_connect(r) && run_take_tables(r);
     for (size_t i = 0; ok && i < r->state.table_count; i++)
         ok = read_pair(r, i);
+    ok = ok && (!r->options->repair || check_targets_are_unused(r));
     ok = ok && run_start(r, config, /* has_patience= */ true);
     while (ok && (!r->is_caught_up || r->status.pending > 0))
         ok = run_step(r);

@@ -65,6 +65,9 @@ int run_status(struct run *r);
  *   Errors   TC_ENOTFOUND  there is no state; this is printed unless `create` is set
  *            TC_EIO        any other failure */
 TC_MUST_USE tc_err run_load(struct run *r, bool lock, bool create);
+/* Read the state without a lock, for a command that has none of its own. *ret_state is empty if
+ * there is no state, and the caller frees it in any case. */
+bool run_peek(struct run_options *options, struct migrate_state *ret_state);
 bool run_save(struct run *r);
 
 /* ---- attach.c: from the state to the tables that exist */

@@ -69,6 +69,16 @@ tc_err run_load(struct run *r, bool lock, bool create) {
     return err;
 }
 
+bool run_peek(struct run_options *options, struct migrate_state *ret_state) {
+    struct run r = {.options = options};
+    const bool ok =
+        transfer_place_dir(options->directory, /* create= */ false, &r.place) != TC_OK ||
+        read_state(&r) != TC_EIO;
+    transfer_place_free(r.place);
+    *ret_state = r.state;
+    return ok;
+}
+
 bool run_save(struct run *r) {
     if (r->place == NULL)
         return true;

@@ -122,6 +122,22 @@ def test_no_copy_after_a_cutover(copied, other, source, target, new):
     assert other.run("copy", "music", *sides(source, target), "--no-copy", "--no-follow").findings == [("extra", "music", key("after"))]
 
 
+def test_a_repair_after_a_cutover(copied, source, target, old, new):
+    def assert_refused():
+        refused = copied.start("verify", "music", *sides(source, target), "--repair")
+        refused.process.wait(PATIENCE)
+        assert has(new, "after") and "would undo its writes" in refused.finish(1).stderr
+    copied.run("cutover", "--pause", "true", "--switch", "false", code=1)
+    new.put_item(TableName="music", Item=key("after"))
+    new.untag_resource(ResourceArn=describe(new, "music")["TableArn"], TagKeys=[MARK])  # as the cutover does before it watches
+    assert_refused()
+    copied.run("cutover", *NO_HOOKS)
+    assert_refused()
+    assert copied.run("verify", "music", *sides(source, target), code=1).findings == [("extra", "music", key("after"))]
+    copied.run("verify", "music", *sides(target, source), "--repair")
+    assert has(old, "after")
+
+
 @pytest.mark.parametrize("tag_count", [1, 50])
 def test_a_state_from_before_the_cutover(migration, other, source, target, old, new, tag_count):
     create(old, "music", StreamSpecification=STREAM, Tags=[{"Key": f"t{n}", "Value": ""} for n in range(tag_count)])
