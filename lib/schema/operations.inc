@@ -124,8 +124,9 @@ OP(RestoreTableToPointInTime, API_OP_RESTORE_POINT, api_shape_restore_point, exe
    NULL, access__restore_point, api_check_restore_point, API_PLANE_CHANGE)
 OP(Scan, API_OP_SCAN, api_shape_scan, exec__read_page, NULL,
    access__read_page, api_check_scan, API_PLANE_DATA, .survives_outage = true)
-OP_LIKE(SearchVectors, API_OP_UNBUILT, api_shape_nothing, exec__unbuilt, NULL,
-        access__search_vectors, api_check_nothing, API_PLANE_DATA)
+OP(SearchVectors, API_OP_SEARCH, api_shape_search, exec__search_vectors, NULL,
+   access__search_vectors, api_check_search, API_PLANE_DATA, .mix = api_mix_search,
+   .survives_outage = true)
 OP(StartBulkPutItems, API_OP_START_BULK, api_shape_start_bulk, exec__start_bulk, NULL,
    access__start_bulk, api_check_start_bulk, API_PLANE_CHANGE)
 OP(TagResource, API_OP_TAG_RESOURCE, api_shape_tag_resource, exec__change_tags, "ResourceArn",

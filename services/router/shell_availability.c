@@ -35,7 +35,7 @@ static struct tc_slice table_at(const struct api_request *req, size_t at) {
         return TC_SLICE_EMPTY;
     if (op == API_OP_GET_ITEM)
         return ((const struct api_get_item *)req->input)->table_name;
-    if (op == API_OP_QUERY || op == API_OP_SCAN)
+    if (op == API_OP_QUERY || op == API_OP_SCAN || op == API_OP_SEARCH)
         return ((const struct api_read_page *)req->input)->table_name;
     if (op == API_OP_PUT_ITEM || op == API_OP_UPDATE_ITEM || op == API_OP_DELETE_ITEM)
         return ((const struct api_write_item *)req->input)->table_name;

@@ -162,7 +162,7 @@ tc_err expr__syntax_error(struct expr_parser *p) {
         to = p->prev.text.data + p->prev.text.len;
     TC_ASSERT(from <= to);
     struct tc_slice shown = p->tok.kind == TOK_EOF ? TC_SLICE_LIT("<EOF>") : p->tok.text;
-    tc_buf_printf(p->diag, "Invalid %s: Syntax error; token: \"", expr__kind_name(p->kind));
+    tc_buf_printf(p->diag, "Invalid %s: Syntax error; token: \"", expr__parameter_name(p));
     tc_buf_append_slice(p->diag, shown);
     tc_buf_append_str(p->diag, "\", near: \"");
     tc_buf_append(p->diag, from, (size_t)(to - from));

@@ -79,8 +79,9 @@ struct expr_tok {
 
 struct expr_parser {
     enum expr_kind kind;
-    bool is_tree;      /* the caller built the tree, so there are no placeholders and no text */
-    const uint8_t *at; /* the first byte after tok */
+    const char *parameter; /* its name in messages; NULL: that of the kind */
+    bool is_tree;          /* the caller built the tree, so there are no placeholders and no text */
+    const uint8_t *at;     /* the first byte after tok */
     const uint8_t *end;
     struct expr_tok prev;
     struct expr_tok tok;
@@ -115,7 +116,7 @@ bool expr__is_reserved(struct tc_slice word);
 
 /* expr_text.c: the expr__fail functions append "Invalid <kind>Expression: <text>" to diag and
  * return TC_EINVAL. */
-const char *expr__kind_name(enum expr_kind kind);
+const char *expr__parameter_name(const struct expr_parser *p);
 tc_err expr__fail(const struct expr_parser *p, const char *text);
 tc_err expr__fail_about(const struct expr_parser *p, const char *text, struct tc_slice about);
 tc_err expr__fail_type(const struct expr_parser *p, const char *role, struct tc_slice op,

@@ -3,8 +3,10 @@
 #include "base/encode.h"
 #include "core/number/number.h"
 
-const char *expr__kind_name(enum expr_kind kind) {
-    switch (kind) {
+const char *expr__parameter_name(const struct expr_parser *p) {
+    if (p->parameter != NULL)
+        return p->parameter;
+    switch (p->kind) {
     case EXPR_CONDITION:
         return "ConditionExpression";
     case EXPR_FILTER:
@@ -21,7 +23,7 @@ const char *expr__kind_name(enum expr_kind kind) {
 
 static void begin_error_message(const struct expr_parser *p, const char *text) {
     if (!p->is_tree)
-        tc_buf_printf(p->diag, "Invalid %s: ", expr__kind_name(p->kind));
+        tc_buf_printf(p->diag, "Invalid %s: ", expr__parameter_name(p));
     tc_buf_append_str(p->diag, text);
 }
 

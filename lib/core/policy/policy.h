@@ -95,6 +95,10 @@ struct policy_values {
     size_t count; /* 0: the key is absent */
 };
 
+/* As `items`, with a count of 0: the request may involve any value. A condition on the key then
+ * holds in a Deny and fails in an Allow, whatever its operator is. */
+extern const struct tc_slice policy_any_value;
+
 /* Return true if `text` is valid for an existing condition operator, such as "NumericEquals". */
 bool policy_value_fits(const char *condition_operator, struct tc_slice text);
 

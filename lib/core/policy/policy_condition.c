@@ -210,6 +210,8 @@ tc_err policy__compile_conditions(struct policy_compiler *c, const struct json_n
 
 /* ---- evaluating */
 
+const struct tc_slice policy_any_value = {0};
+
 static bool operand_matches(const struct comparison *how, const union value *operand,
                             const union value *value, const struct policy_request *request) {
     if (is_textual(how->type))
@@ -250,7 +252,7 @@ static bool holds(const struct policy_condition *k, bool deny,
                   const struct policy_request *request) {
     const struct policy_values values = request->context(request->user, k->key);
     if (values.count == 0)
-        return holds_if_absent(k, request);
+        return values.items == &policy_any_value ? deny : holds_if_absent(k, request);
     if (k->comparison->type == TYPE_NULL)
         return value_passes(k, TC_SLICE_LIT("false"), request);
     /* IAM does not define several values without a set operator. Choose the reading that permits

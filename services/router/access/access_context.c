@@ -54,10 +54,8 @@ static struct policy_values item_key(struct access_context *c, struct tc_slice n
         "fourthpartitionkeyvalues"};
     if (tc_slice_eq(name, TC_SLICE_LIT("leadingkeys")))
         return access__partition_keys(c, 0);
-    if (tc_slice_eq(name, TC_SLICE_LIT("attributes"))) {
-        access__find_attributes(c);
-        return values_of(&c->attributes);
-    }
+    if (tc_slice_eq(name, TC_SLICE_LIT("attributes")))
+        return access__attributes(c);
     for (size_t i = 0; i < EXPR_KEY_PARTS_MAX; i++)
         if (tc_slice_eq(name, tc_slice_str(parts[i])))
             return access__partition_keys(c, i);

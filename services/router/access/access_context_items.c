@@ -3,10 +3,11 @@
 #include "router/access/access_private.h"
 
 #include "base/encode.h"
-#include "core/expr/expr_tree.h"
+#include "core/expr/expr_vector.h"
 #include "core/json/json.h"
 #include "core/number/number.h"
 #include "proto/bytes.h"
+#include "router/api/search/api_search.h"
 #include "schema/keys.h"
 
 /* Parsing marks the placeholders as used, as compiling the same expression does afterwards. */
@@ -22,6 +23,26 @@ static const struct expr_node *parse(struct access_context *c, enum expr_kind ki
     const struct expr_node *root;
     return text.data && expr_tree_parse(kind, text, &ctx, &root, &c->scratch) == TC_OK ? root
                                                                                        : NULL;
+}
+
+/* Returns NULL if the condition is absent or invalid. */
+static const struct expr_node *search_condition(struct access_context *c,
+                                                const struct api_search *in) {
+    struct expr_ctx ctx = {bindings_of(&in->page.names), bindings_of(&in->page.values),
+                           c->a->req->arena};
+    const struct expr_node *root;
+    const tc_err err =
+        expr_parse_search_condition(in->condition_expression, &ctx, &root, &c->scratch);
+    return err == TC_OK ? root : NULL;
+}
+
+/* A search that names no keys or no attributes may reveal any of them. */
+static struct policy_values found_values(const struct access_context *c,
+                                         const struct tc_buf *slices) {
+    if (c->need->items->search && slices->len == 0)
+        return (struct policy_values){&policy_any_value, 0};
+    return (struct policy_values){(const void *)slices->data,
+                                  slices->len / sizeof(struct tc_slice)};
 }
 
 /* Visit each key and each complete item that the request contains. */
@@ -102,6 +123,17 @@ static void add_page_names(struct access_context *c, const struct api_read_page 
     add_condition_names(c, &in->filter_conditions);
 }
 
+/* The scores of enough searches determine a vector, so its attribute always counts. */
+static void add_search_names(struct access_context *c, const struct api_search *in) {
+    const Tercet__Pb__IndexDescriptor *index =
+        c->descriptor ? schema_live_index(c->descriptor, c->need->index) : NULL;
+    if (index == NULL || index->vector == NULL || in->page.projection_expression.data == NULL)
+        return;
+    add_name(c, proto_slice(index->vector->attribute));
+    add_tree_names(c, search_condition(c, in));
+    add_page_names(c, &in->page);
+}
+
 static void add_table_key_names(struct access_context *c) {
     const struct expr_key_schema key = schema_table_key(c->descriptor);
     add_name(c, key.hash[0].name);
@@ -120,7 +152,7 @@ static void add_statement_names(struct access_context *c, const struct partiql_s
         add_name(c, s->order[i].name);
 }
 
-void access__find_attributes(struct access_context *c) {
+static void find_attributes(struct access_context *c) {
     const struct access_items *x = c->need->items;
     if (c->has_attributes)
         return;
@@ -138,6 +170,13 @@ void access__find_attributes(struct access_context *c) {
         add_page_names(c, x->page);
     if (x->statement)
         add_statement_names(c, x->statement);
+    if (x->search)
+        add_search_names(c, x->search);
+}
+
+struct policy_values access__attributes(struct access_context *c) {
+    find_attributes(c);
+    return found_values(c, &c->attributes);
 }
 
 /* ---- dynamodb:LeadingKeys */
@@ -182,6 +221,15 @@ static void add_query_keys(struct access_context *c, const struct expr_key_schem
                 add_key(c, part, item_value_at(legacy[i].values.items[0]));
 }
 
+static void add_search_key(struct access_context *c, const struct expr_key_schema *schema,
+                           const struct api_search *in) {
+    const struct expr_node *test;
+    if (schema->hash_count > 0 &&
+        expr_find_search_hash(search_condition(c, in), schema->hash[0].name, &test, &c->scratch) ==
+            TC_OK)
+        add_key(c, 0, item_value_at(test->last->text));
+}
+
 static void add_statement_keys(struct access_context *c, const struct expr_key_schema *schema,
                                const struct partiql_statement *s) {
     struct partiql_plan plan;
@@ -195,13 +243,15 @@ static void add_statement_keys(struct access_context *c, const struct expr_key_s
         c->full_scan = plan.operation == PARTIQL_SCAN ? "true" : "false";
 }
 
-/* Returns false if the need names an index that does not exist. */
+/* Returns false if the need names an index that does not exist, or that its operation cannot read.
+ */
 static bool find_schema(const struct access_context *c, struct expr_key_schema *ret_schema) {
     const Tercet__Pb__IndexDescriptor *index = schema_live_index(c->descriptor, c->need->index);
     struct index_schema parsed;
     if (c->need->index.data == NULL)
         *ret_schema = schema_table_key(c->descriptor);
-    else if (index && schema_of_index(c->descriptor, index, &parsed) == TC_OK)
+    else if (index && (index->vector != NULL) == (c->need->items->search != NULL) &&
+             schema_of_index(c->descriptor, index, &parsed) == TC_OK)
         *ret_schema = schema_index_key(&parsed.defs[0]);
     else
         return false;
@@ -214,8 +264,10 @@ void access__find_keys(struct access_context *c) {
     if (c->has_keys || c->descriptor == NULL)
         return;
     c->has_keys = true;
-    if (x->page == NULL && x->statement == NULL)
+    if (x->page == NULL && x->statement == NULL && x->search == NULL)
         visit_items(c, add_item_key);
+    else if (x->search && find_schema(c, &schema))
+        add_search_key(c, &schema, x->search);
     else if (x->page && find_schema(c, &schema))
         add_query_keys(c, &schema, x->page);
     else if (x->statement && find_schema(c, &schema))
@@ -232,7 +284,7 @@ struct policy_values access__partition_keys(struct access_context *c, size_t par
     access__find_keys(c);
     const struct tc_slice *keys = (const void *)c->keys[part].data;
     if (c->need->items->statement == NULL)
-        return (struct policy_values){keys, key_count(c, part)};
+        return found_values(c, &c->keys[part]);
     return c->round < key_count(c, part) ? (struct policy_values){keys + c->round, 1}
                                          : (struct policy_values){0};
 }

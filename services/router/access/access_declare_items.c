@@ -2,6 +2,7 @@
 #include "router/access/access_private.h"
 
 #include "router/api/partiql/api_partiql.h"
+#include "router/api/search/api_search.h"
 
 /* One item operation, or one table of a batch, or one action or statement of a transaction. */
 struct part {
@@ -79,6 +80,16 @@ void access__read_page(struct access_request *a) {
         .items = {.page = in, .select = in->select, .return_capacity = in->return_capacity},
     };
     need_read(a, p, in->projection_expression.data || in->attributes_to_get.count > 0);
+}
+
+void access__search_vectors(struct access_request *a) {
+    const struct api_search *in = a->req->input;
+    struct part p = {
+        .table = in->page.table_name,
+        .index = in->page.index_name,
+        .items = {.search = in, .return_capacity = in->page.return_capacity},
+    };
+    need_read(a, p, in->page.projection_expression.data != NULL);
 }
 
 void access__batch_get(struct access_request *a) {

@@ -151,6 +151,3 @@ void access__global_table(struct access_request *a) {
 }
 
 /* The decoder discards the name of the index, since no table has a vector index. */
-void access__search_vectors(struct access_request *a) {
-    access__need_table(a, a->req->op->name, api_unbuilt_table(a->req), TC_SLICE_LIT("*"));
-}

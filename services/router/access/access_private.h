@@ -18,6 +18,7 @@ struct access_items {
     const struct api_get_item *get;
     const struct api_write_item *write;
     const struct api_read_page *page;
+    const struct api_search *search;
     const struct api_batch_get_table *batch_get;
     const struct api_batch_write_table *batch_write;
     const struct partiql_statement *statement;
@@ -150,7 +151,7 @@ void access__context_deinit(struct access_context *c);
 
 /* access_context_items.c. A part of a request that is invalid adds no values. That is safe, because
  * the executor rejects the request for the same reason before it accesses an item. */
-void access__find_attributes(struct access_context *c);
+struct policy_values access__attributes(struct access_context *c);
 void access__find_keys(struct access_context *c);
 /* Return the current round's values of one attribute of the partition key. */
 struct policy_values access__partition_keys(struct access_context *c, size_t part);

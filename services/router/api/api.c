@@ -105,13 +105,14 @@ bool api_reserve_output(struct api_request *req) {
 static bool reads_items(const struct api_op_info *op) {
     return op->op == API_OP_GET_ITEM || op->op == API_OP_QUERY || op->op == API_OP_SCAN ||
            op->op == API_OP_BATCH_GET_ITEM || op->op == API_OP_GET_RECORDS ||
-           op->shape == &api_shape_transact_get;
+           op->op == API_OP_SEARCH || op->shape == &api_shape_transact_get;
 }
 
 /* Return the usual upper bound on the response's size. It limits how many requests one connection
  * runs concurrently, before the actual sizes are known. */
 static size_t expected_bytes(const struct api_op_info *op) {
-    if (op->op == API_OP_BATCH_GET_ITEM || op->op == API_OP_STATEMENT_BATCH)
+    if (op->op == API_OP_BATCH_GET_ITEM || op->op == API_OP_STATEMENT_BATCH ||
+        op->op == API_OP_SEARCH)
         return HTTP_BODY_BYTES_MAX;
     if (op->op == API_OP_TRANSACT || op->op == API_OP_STATEMENT_TRANSACT)
         return TXN_BYTES_MAX;

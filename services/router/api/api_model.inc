@@ -29,19 +29,6 @@ static const struct api_field model_ListGlobalTablesInput_rows[] = {
 };
 static const struct api_shape model_ListGlobalTablesInput = MODEL_SHAPE(model_ListGlobalTablesInput_rows, "ListGlobalTablesInput");
 
-static const struct api_field model_SearchVectorsInput_rows[] = {
-    {"TableName", API_KIND_TABLE, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, resource), NULL, NULL, API_TABLE_BYTES_MIN, API_NAME_BYTES_MAX},
-    {"IndexName", API_KIND_STRING, API_REQUIRED | API_NAME_PATTERN, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 3, 255},
-    {"ReturnConsumedCapacity", API_KIND_ENUM, 0, offsetof(struct api_unbuilt_input, slot), NULL, "INDEXES, TOTAL, NONE", 0, 0},
-    {"ExpressionAttributeNames", API_KIND_NAME_MAP, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-    {"ExpressionAttributeValues", API_KIND_VALUE_MAP, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-    {"ProjectionExpression", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-    {"SearchVector", API_KIND_VALUE_LIST, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, 4096},
-    {"SearchConditionExpression", API_KIND_STRING, 0, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
-    {"TopK", API_KIND_INTEGER, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 1, INT32_MAX},
-};
-static const struct api_shape model_SearchVectorsInput = MODEL_SHAPE(model_SearchVectorsInput_rows, "SearchVectorsInput");
-
 static const struct api_field model_CreateReplicaAction_rows[] = {
     {"RegionName", API_KIND_STRING, API_REQUIRED, offsetof(struct api_unbuilt_input, slot), NULL, NULL, 0, 0},
 };

@@ -140,6 +140,7 @@ bool api_check_tags(struct api_decoder *d, const struct api_list *tags); /* of a
 bool api_check_tag_keys(struct api_decoder *d, const struct api_slices *keys);
 bool api_mix_write_item(struct api_decoder *d, const void *input);
 bool api_mix_update_item(struct api_decoder *d, const void *input);
+bool api_mix_search(struct api_decoder *d, const void *input);
 bool api_mix_get_item(struct api_decoder *d, const void *input);
 
 #endif

@@ -19,8 +19,6 @@ static const struct api_unbuilt rows[] = {
     {"DescribeGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_DescribeGlobalTableSettingsInput},
     {"ListGlobalTables", API_OK, API_OK, "{\"GlobalTables\":[]}", &model_ListGlobalTablesInput},
-    {"SearchVectors", API_RESOURCE_NOT_FOUND, API_VALIDATION,
-     "The table does not have the specified index", &model_SearchVectorsInput},
     {"UpdateGlobalTable", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_UpdateGlobalTableInput},
     {"UpdateGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,

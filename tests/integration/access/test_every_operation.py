@@ -50,7 +50,7 @@ def item_rows(t):
         "Query index": ({**query, "IndexName": t.index, "KeyConditionExpression": "g = :k"}, index),
         "Scan": (name, arn),
         "Scan index": ({**name, "IndexName": t.index}, index),
-        "SearchVectors": ({**name, "IndexName": t.index, "SearchVector": [{"N": "1"}], "TopK": 1}, f"{arn}/index/*"),
+        "SearchVectors": ({**name, "IndexName": t.index, "SearchVector": [{"N": "1"}], "TopK": 1}, index),
         "BatchGetItem": ({"RequestItems": {t.table: {"Keys": [key]}}}, arn),
         "BatchWriteItem": ({"RequestItems": {arn: [{"DeleteRequest": {"Key": key}}]}}, arn),
         "TransactGetItems": ({"TransactItems": [{"Get": one}]}, ("GetItem", arn)),

@@ -15,6 +15,14 @@ struct api_givens {
     size_t count;
 };
 
+/* Placeholders are allowed only together with an expression. `absent` ends the message about the
+ * values, which may be NULL. */
+bool api__check_have_expression(struct api_decoder *d, const struct api_bindings *names,
+                                bool names_wanted, const struct api_bindings *values,
+                                bool values_wanted, const char *absent);
+/* Validate the placeholders and prepare them for the compiler. `values` may be NULL. */
+bool api__check_placeholders(struct api_decoder *d, const struct api_bindings *names,
+                             const struct api_bindings *values);
 /* Legacy parameters and expressions exclude each other. */
 bool api__check_mix(struct api_decoder *d, struct api_givens legacy, struct api_givens expressions);
 /* Check that each condition of a QueryFilter or ScanFilter has the right values for its

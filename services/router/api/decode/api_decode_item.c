@@ -45,7 +45,7 @@ static tc_err item_failed(struct api_decoder *d, tc_err err) {
     return TC_OK;
 }
 
-static tc_err keep_scratch(struct api_decoder *d, struct tc_slice *ret_bytes) {
+tc_err api__keep_scratch(struct api_decoder *d, struct tc_slice *ret_bytes) {
     struct tc_slice kept = tc_arena_dup(d->arena, tc_buf_slice(&d->scratch));
     if (kept.data == NULL || !tc_checksum_list_add(&d->checksums, d->arena, kept))
         return api__json_fail(d, TC_ENOMEM, "");
@@ -61,7 +61,7 @@ tc_err api__read_item(struct api_decoder *d, struct tc_slice *ret_item) {
         *ret_item = TC_SLICE_LIT("\0");
         return item_failed(d, err);
     }
-    return keep_scratch(d, ret_item);
+    return api__keep_scratch(d, ret_item);
 }
 
 tc_err api__read_value(struct api_decoder *d, struct tc_slice *ret_value) {
@@ -72,7 +72,7 @@ tc_err api__read_value(struct api_decoder *d, struct tc_slice *ret_value) {
         *ret_value = TC_SLICE_EMPTY;
         return item_failed(d, err);
     }
-    return keep_scratch(d, ret_value);
+    return api__keep_scratch(d, ret_value);
 }
 
 /* Elements beyond the maximum are counted and checked as JSON, but not kept. */
@@ -189,7 +189,7 @@ tc_err api__read_value_list(struct api_decoder *d, const struct api_field *f,
     tc_buf_clear(&d->scratch);
     TC_TRY(read_list(d, f, at, append_value));
     if (d->scratch.len > 0)
-        TC_TRY(keep_scratch(d, &all));
+        TC_TRY(api__keep_scratch(d, &all));
     for (size_t i = 0, offset = 0; i < at->count; offset += at->items[i++].len)
         if (at->items[i].len > 0)
             at->items[i].data = all.data + offset;
@@ -202,7 +202,7 @@ static bool names_placeholder(const struct api_decoder *d) {
         return !tc_slice_has_prefix(tc_slice_str(d->placeholder_fault.text),
                                     TC_SLICE_LIT("Nesting Levels"));
     return d->op != API_OP_PUT_ITEM && d->op != API_OP_UPDATE_ITEM && d->op != API_OP_DELETE_ITEM &&
-           d->op != API_OP_QUERY;
+           d->op != API_OP_QUERY && d->op != API_OP_SEARCH;
 }
 
 /* An invalid value is reported after the placeholder names have been checked. Until then it is

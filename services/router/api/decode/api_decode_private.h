@@ -16,6 +16,8 @@ TC_MUST_USE tc_err api__read_value_list(struct api_decoder *d, const struct api_
                                         struct api_slices *at);
 TC_MUST_USE tc_err api__read_names(struct api_decoder *d, struct api_bindings *at);
 TC_MUST_USE tc_err api__read_values(struct api_decoder *d, struct api_bindings *at);
+/* Copy d->scratch to the arena, and add it to the request's checksums. */
+TC_MUST_USE tc_err api__keep_scratch(struct api_decoder *d, struct tc_slice *ret_bytes);
 TC_MUST_USE tc_err api__read_text(struct api_decoder *d, struct tc_slice *ret_text);
 
 /* api_decode_list.c */

@@ -5,11 +5,9 @@
 
 #include <inttypes.h>
 
-/* Placeholders are allowed only together with an expression. */
-static bool check_placeholders_have_expression(struct api_decoder *d,
-                                               const struct api_bindings *names, bool names_wanted,
-                                               const struct api_bindings *values,
-                                               bool values_wanted, const char *absent) {
+bool api__check_have_expression(struct api_decoder *d, const struct api_bindings *names,
+                                bool names_wanted, const struct api_bindings *values,
+                                bool values_wanted, const char *absent) {
     if (names->set && !names_wanted)
         return api_invalid(d,
                            "ExpressionAttributeNames can only be specified when using expressions");
@@ -35,8 +33,8 @@ static bool prepare_bindings(struct api_decoder *d, const struct api_bindings *g
     return fine;
 }
 
-static bool check_placeholders(struct api_decoder *d, const struct api_bindings *names,
-                               const struct api_bindings *values) {
+bool api__check_placeholders(struct api_decoder *d, const struct api_bindings *names,
+                             const struct api_bindings *values) {
     return prepare_bindings(d, names, '#') &&
            (values == NULL || prepare_bindings(d, values, ':')) && api__check_placeholder_fault(d);
 }
@@ -63,7 +61,7 @@ bool api_mix_update_item(struct api_decoder *d, const void *input) {
         {"ConditionExpression", in->condition_expression.data != NULL}};
     bool any = expressions[0].given || expressions[1].given;
     return api__check_mix(d, GIVENS(parameters), GIVENS(expressions)) &&
-           check_placeholders_have_expression(d, &in->names, any, &in->values, any, "");
+           api__check_have_expression(d, &in->names, any, &in->values, any, "");
 }
 
 /* PutItem and DeleteItem. */
@@ -74,15 +72,15 @@ bool api_mix_write_item(struct api_decoder *d, const void *input) {
     const struct api_given expressions[] = {
         {"ConditionExpression", in->condition_expression.data != NULL}};
     return api__check_mix(d, GIVENS(parameters), GIVENS(expressions)) &&
-           check_placeholders_have_expression(d, &in->names, expressions[0].given, &in->values,
-                                              expressions[0].given, "");
+           api__check_have_expression(d, &in->names, expressions[0].given, &in->values,
+                                      expressions[0].given, "");
 }
 
 bool api_check_update_item(struct api_decoder *d, const void *input) {
     const struct api_write_item *in = input;
     return api__check_updates(d, &in->attribute_updates) && api__check_expected(d, &in->expected) &&
            api__check_operator(d, in->conditional_operator, &in->expected) &&
-           check_placeholders(d, &in->names, &in->values);
+           api__check_placeholders(d, &in->names, &in->values);
 }
 
 bool api_check_write_item(struct api_decoder *d, const void *input) {
@@ -104,13 +102,13 @@ static bool check_names_mix(struct api_decoder *d, const struct api_slices *name
 bool api_mix_get_item(struct api_decoder *d, const void *input) {
     const struct api_get_item *in = input;
     return check_names_mix(d, &in->attributes_to_get, in->projection_expression) &&
-           check_placeholders_have_expression(d, &in->names, in->projection_expression.data != NULL,
-                                              NULL, false, "");
+           api__check_have_expression(d, &in->names, in->projection_expression.data != NULL, NULL,
+                                      false, "");
 }
 
 bool api_check_get_item(struct api_decoder *d, const void *input) {
     const struct api_get_item *in = input;
-    return check_placeholders(d, &in->names, NULL);
+    return api__check_placeholders(d, &in->names, NULL);
 }
 
 /* DynamoDB prefixes these errors with a validation error count for Query, but not for Scan. */
@@ -178,12 +176,11 @@ static bool check_page(struct api_decoder *d, const struct api_read_page *in, bo
     bool valued = in->filter_expression.data != NULL || in->key_condition_expression.data != NULL;
     bool expression = valued || in->projection_expression.data != NULL;
     return check_page_mix(d, in, query) &&
-           check_placeholders_have_expression(
-               d, &in->names, expression, &in->values, valued,
-               query ? "FilterExpression and KeyConditionExpression are null"
-                     : "FilterExpression is null") &&
+           api__check_have_expression(d, &in->names, expression, &in->values, valued,
+                                      query ? "FilterExpression and KeyConditionExpression are null"
+                                            : "FilterExpression is null") &&
            check_filter(d, in) && check_has_key_condition(d, in, query) &&
-           check_placeholders(d, &in->names, &in->values) &&
+           api__check_placeholders(d, &in->names, &in->values) &&
            api__check_key_conditions(d, &in->key_conditions) && check_select(d, in, query);
 }
 
@@ -230,8 +227,8 @@ bool api_check_batch_get(struct api_decoder *d, const void *input) {
         return false;
     for (size_t i = 0; i < in->tables.count; i++) {
         bool projection = table[i].projection_expression.data != NULL;
-        if (!check_placeholders_have_expression(d, &table[i].names, projection, NULL, false, "") ||
-            !check_placeholders(d, &table[i].names, NULL))
+        if (!api__check_have_expression(d, &table[i].names, projection, NULL, false, "") ||
+            !api__check_placeholders(d, &table[i].names, NULL))
             return false;
         if (api__has_duplicates(&table[i].keys))
             return api_invalid(d, "Provided list of item keys contains duplicates");

@@ -33,6 +33,8 @@ struct exec_page {
     unsigned select;
 };
 
+/* Replace op->table with the current record if that can be read, and call `next`. */
+void exec__refresh_table(struct exec_op *op, void (*next)(struct exec_op *op));
 /* Call `next` once op->table is recent enough to tell whether the request's index is readable. */
 void exec__refresh_for_index(struct exec_op *op, void (*next)(struct exec_op *op));
 /* Allocate a page and make it the op's state, in place of any previous page. */

@@ -249,18 +249,21 @@ static void newest_found(struct route_find *f, tc_err err, struct route_table *t
         op->found(op);
 }
 
-/* The cached record may lack an index that was created through another router. */
-void exec__refresh_for_index(struct exec_op *op, void (*next)(struct exec_op *op)) {
+void exec__refresh_table(struct exec_op *op, void (*next)(struct exec_op *op)) {
     const struct api_read_page *in = page_request(op);
-    if (in->index_name.data == NULL || exec__index_is_readable(op)) {
-        next(op);
-        return;
-    }
     op->found = next;
     op->find = (struct route_find){
         .name = in->table_name, .deadline_ns = op->deadline_ns, .done = newest_found, .user = op};
     op->find.trace = op->req->trace;
     route_find_newest(op->exec->route, &op->find);
+}
+
+/* The cached record may lack an index that was created through another router. */
+void exec__refresh_for_index(struct exec_op *op, void (*next)(struct exec_op *op)) {
+    if (page_request(op)->index_name.data == NULL || exec__index_is_readable(op))
+        next(op);
+    else
+        exec__refresh_table(op, next);
 }
 
 static void table_found(struct exec_op *op) {

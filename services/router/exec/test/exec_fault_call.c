@@ -14,6 +14,7 @@
 #include "router/exec/batches/exec_batch.h"
 #include "router/exec/partiql/exec_statement.h"
 #include "router/exec/queries/exec_page.h"
+#include "router/exec/search/exec_search.h"
 
 /* The state of a client's request, in its arena. */
 struct faulted_request {
@@ -231,14 +232,19 @@ static struct faulted_request *request_of(const struct exec_op *op,
     return req->exec;
 }
 
+static bool is_first_range_call(const struct exec_op *op) {
+    if (op->req->op->op == API_OP_SEARCH)
+        return ((const struct exec_search *)op->state)->replies == 0;
+    return ((const struct exec_page *)op->state)->partitions == 0;
+}
+
 /* A write waits for its index rows only briefly, and a transaction or an expiry not at all. A read
  * of a global index is current because it waits for the rows that are still on their way. */
 static bool waits_for_indexes(const struct exec_op *op, const struct route_call *call) {
     if (call->kind != ROUTE_RANGE)
         return false;
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
-    const struct exec_page *page = op->state;
-    return call->table_id != d->table_id && page->partitions == 0 &&
+    return call->table_id != d->table_id && is_first_range_call(op) &&
            (d->test_timing == NULL || d->test_timing->index_lag_ms == 0);
 }
 

@@ -11,7 +11,7 @@ enum {
     SINGLE_WRITES = BIT(FAULT_PUT_ITEM) | BIT(FAULT_UPDATE_ITEM) | BIT(FAULT_DELETE_ITEM),
     STATEMENTS = BIT(FAULT_STATEMENT) | BIT(FAULT_STATEMENT_BATCH),
     WRITE_TRANSACTIONS = BIT(FAULT_TRANSACT_WRITE) | BIT(FAULT_STATEMENT_TRANSACT),
-    ALL_OPERATIONS = BIT(FAULT_STATEMENT_TRANSACT + 1) - BIT(FAULT_GET_ITEM),
+    ALL_OPERATIONS = BIT(FAULT_SEARCH + 1) - BIT(FAULT_GET_ITEM),
 };
 
 /* The operations for which DynamoDB can produce each fault. */
@@ -68,7 +68,7 @@ static void explain_operations(const struct fault_rule *rule, struct tc_buf *why
     tc_buf_printf(why, "%.*s cannot happen to %.*s. It applies to: ",
                   TC_SLICE_ARGS(fault_kind_name(rule->kind)),
                   TC_SLICE_ARGS(fault_operation_name(rule->operation)));
-    for (enum fault_operation o = FAULT_GET_ITEM; o <= FAULT_STATEMENT_TRANSACT; o++) {
+    for (enum fault_operation o = FAULT_GET_ITEM; o <= FAULT_SEARCH; o++) {
         if (!applies_to(rule->kind, o))
             continue;
         tc_buf_printf(why, "%s%.*s", separator, TC_SLICE_ARGS(fault_operation_name(o)));

@@ -34,7 +34,7 @@ enum fault_kind {
 #define FAULT_OPERATION_NAMES                                                                      \
     "GetItem, PutItem, UpdateItem, DeleteItem, Query, Scan, BatchGetItem, BatchWriteItem, "        \
     "TransactGetItems, TransactWriteItems, ExecuteStatement, BatchExecuteStatement, "              \
-    "ExecuteTransaction"
+    "ExecuteTransaction, SearchVectors"
 enum fault_operation {
     FAULT_NO_OPERATION,
     FAULT_GET_ITEM,
@@ -50,6 +50,7 @@ enum fault_operation {
     FAULT_STATEMENT,
     FAULT_STATEMENT_BATCH,
     FAULT_STATEMENT_TRANSACT,
+    FAULT_SEARCH,
 };
 
 struct fault_rule {
