@@ -7,6 +7,7 @@
 
 enum {
     ACTIVITIES = 4, /* that each use up to --connections connections */
+    RECHECK_MS = 2000,
 };
 
 static void override(char *saved, const char *given, size_t size) {
@@ -278,6 +279,26 @@ bool run_attach(struct run *r) {
     for (size_t i = 0; ok && i < r->state.table_count; i++)
         ok = mark_target(r, i) && follow_stream(r, i) && !*r->interrupted;
     return ok && reaches_streams(r);
+}
+
+/* A new tag can take a while to appear, so only the loss of one that was seen counts. The protocol
+ * decides how long an unreachable target is retried. */
+bool run_recheck_targets(struct run *r) {
+    if (run_now_ms(r) < r->rechecked_ms + RECHECK_MS || r->status.trouble)
+        return true;
+    const size_t index = r->recheck_count++ % r->state.table_count;
+    struct table_facts *known = &r->tables[index].facts[MIGRATE_TARGET], now = {0};
+    const bool is_read = tables_read(r->sides[MIGRATE_TARGET], known->name, &now) == TC_OK;
+    const bool is_cut_over = is_read && now.stream_arn[0] && !now.mark[0] &&
+                             (known->mark[0] || strcmp(known->stream_arn, now.stream_arn) != 0);
+    override(known->mark, now.mark, sizeof known->mark);
+    table_facts_deinit(&now);
+    r->rechecked_ms = run_now_ms(r);
+    return !is_cut_over ||
+           run_error(r,
+                     "%s in the target may have been cut over with another state directory, so "
+                     "this command has stopped writing to it. Continue with that directory.",
+                     known->name);
 }
 
 /* ---- a new migration */

@@ -28,7 +28,7 @@ static int follow(struct run *r, bool stays) {
     r->state.phase = MIGRATE_FOLLOWING;
     bool ok = run_start(r, config, /* has_patience= */ !stays);
     while (ok && !r->is_caught_up)
-        ok = run_step(r);
+        ok = run_recheck_targets(r) && run_step(r);
     bool is_ready = ok && announce_state(r);
     if (is_ready && stays)
         run_say(r,
@@ -36,7 +36,7 @@ static int follow(struct run *r, bool stays) {
                 "`tercet migrate cutover`.",
                 r->state.is_reversed ? "back " : "", side_url(r->sides[MIGRATE_TARGET]));
     while (ok && stays) {
-        ok = run_step(r);
+        ok = run_recheck_targets(r) && run_step(r);
         if (!r->status.is_verified || r->status.rejected > 0)
             is_ready = false;
         else if (ok && !is_ready && r->is_caught_up && r->status.pending == 0)

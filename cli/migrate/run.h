@@ -39,7 +39,8 @@ struct run {
     struct migrate_status status; /* after the last step */
     struct tc_list calls, idle_calls;
     uint64_t epoch_ms; /* see run_now_ms */
-    uint64_t saved_ms, warned_ms;
+    uint64_t saved_ms, warned_ms, rechecked_ms;
+    size_t recheck_count;
     /* Since when every table has been verified and no write could take effect late, or 0. */
     uint64_t ready_ms;
     bool is_caught_up; /* the target has the changes up to ready_ms */
@@ -86,6 +87,8 @@ bool run_check_ttl(const struct run *r, size_t index);
 bool run_prepare(struct run *r);
 /* Check that the tables are still those of the state, and that their streams can be followed. */
 bool run_attach(struct run *r);
+/* Every few seconds, check that one of the targets has not been cut over with another state. */
+bool run_recheck_targets(struct run *r);
 
 /* ---- pump.c: connects the protocol to the client */
 

@@ -9,6 +9,8 @@
 enum {
     IDLE_MS = 250,
     BUSY_MS = 100,
+    /* DynamoDB can return hundreds of empty pages before a record, and a watch is short. */
+    WATCH_MS = 5,
     /* A page that is smaller than this probably reaches the end of the shard. */
     SHORT_PAGE_RECORDS = 100,
     SHORT_PAGE_BYTES = 256 * 1024,
@@ -130,7 +132,8 @@ static void on_records(struct migrate *m, struct request *r, const struct outcom
     }
     set_iterator(s, page.next);
     const bool is_hurried = page.count > 0 || m->drain != DRAIN_NONE;
-    migrate__shard_read(m, s, !is_current ? 0 : is_hurried ? BUSY_MS : IDLE_MS);
+    const uint64_t pause_ms = m->config.watches ? WATCH_MS : is_hurried ? BUSY_MS : IDLE_MS;
+    migrate__shard_read(m, s, is_current ? pause_ms : 0);
 }
 
 static void on_iterator(struct migrate *m, struct request *r, const struct outcome *o) {

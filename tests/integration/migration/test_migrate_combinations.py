@@ -15,6 +15,7 @@ from conftest import BIN
 from migration import MARK, PATIENCE, READY, STREAM, Migration, create, describe, index, put_all, scan, sides, stream_view, tags, ttl_attribute
 from principals import expect_everywhere
 from test_migrate import NO_HOOKS, assert_cutover_refused, assert_equal, fill, key
+from test_migrate_check import Disguise
 from test_planted import crc32c
 from waiting import wait_for
 
@@ -278,3 +279,27 @@ def test_the_documented_permissions_suffice(regions, tmp_path):
         migration.run("cutover", "--close-stream", *NO_HOOKS)
         assert not any("AccessDenied" in command.stderr for command in migration.commands)
     assert len(scan(db, "least-old")) == 2 and not stream_view(db, "least-new")
+
+
+def test_a_copy_with_another_state_stops_at_the_cutover(copied, other, source, target):
+    second = other.start("copy", "music", *sides(source, target), "--no-copy").wait_until_ready()
+    copied.run("cutover", *NO_HOOKS)
+    assert "may have been cut over" in second.finish(1).stderr
+
+
+def test_a_write_behind_empty_pages_is_copied_or_reported(migration, source, target, old, new):
+    empty_pages = []
+
+    def get_records(request, real):
+        return (200, {"Records": empty_pages.pop(), "NextShardIterator": request["ShardIterator"]}) if empty_pages else real()
+
+    fill(old)
+    with Disguise(source, GetRecords=get_records) as slow:
+        migration.run("copy", "music", *sides(slow, target), "--no-follow")
+        old.put_item(TableName="music", Item=key("hidden"))
+        empty_pages.extend([[]] * 75)
+        cutover = migration.start("cutover", *NO_HOOKS, "--watch-seconds", "10")
+        if cutover.process.wait(PATIENCE) == 0:
+            assert_equal(old, new)
+        else:
+            assert re.search("stray.*hidden", cutover.stdout + cutover.stderr), str(cutover)
