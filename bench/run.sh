@@ -33,6 +33,7 @@
 #   scale              the control plane, simulated with 1,000 stores and a million groups; draws a plot
 #   neighbors          the latency of a quiet table beside a busy one, and the busy table's throughput
 #   shop [OLD]         an application's requests, with two indexes and a stream, compared with PostgreSQL
+#   vectors            vector searches: recall, a comparison with pgvector and dynoxide, and ten times the data; draws a plot
 #   soak               latency, memory, open files and disk use during an hour of mixed load, with a plot
 #   peers              PutItem, GetItem and Query compared with other implementations of the API
 set -euo pipefail
@@ -56,6 +57,7 @@ case $what in
     local-start | test-mode | neighbors | shop | soak | migrate)
     exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   console) PYTHONPATH=tests/console exec "$(tests/console/install.sh python)/bin/python" bench/macro/console.py build/release "${@:2}" ;;
+  vectors) PYTHONPATH=bench/peers exec /usr/bin/python3 bench/macro/vectors.py build/release "${@:2}" ;;
   peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;
   *) echo "usage: ./dev bench [BENCHMARK], where BENCHMARK is one of:" >&2; sed -n 's/^#   /  /p' bench/run.sh >&2; exit 2 ;;

@@ -3,7 +3,8 @@
 
 One client reads one small item about 100 times per second. Meanwhile, 16 connections send heavy requests to another table, or a job works on it.
 The busy table takes turns alone and beside the reader. Its throughput is in successful requests per second, or for a job in items per second.
-A job is timed until its table is ACTIVE, which for a backfill includes a fixed wait of 1.5 s.
+A job is timed until its table is ACTIVE, which for a backfill includes a fixed wait of 1.5 s. The scenario uncached-searches has a cluster of its own,
+whose --vector-cache-bytes holds at most a tenth of the codes of an index.
 
 The exit status is 1 if a read fails, if the reader's p99 exceeds four times its p99 alone plus 5 ms, or if the busy table keeps less than 80 % of
 the throughput that it has alone. "CPU steal" is the share of the reader's time during which the host did not run this virtual machine. From about 1 %,
@@ -22,15 +23,16 @@ from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
 from functools import partial
 
 import orders
+import vectors_table
 from orders import Json, key, number, percentile
 from saturation import processors
 from streams import PORT
-from streams_cluster import Client, Signed, running_cluster
+from streams_cluster import Client, Cluster, Signed, running_cluster
 
-CONNECTIONS, ITEMS, SAMPLES, TERMS = 16, 120, 2500, 20
+CONNECTIONS, ITEMS, SAMPLES, TERMS, DIMENSIONS = 16, 120, 2500, 20, 384
 READ_PAUSE_S, REJECTED_PAUSE_S = 0.01, 0.1
 P99_FACTOR, P99_ALLOWANCE_MS, THROUGHPUT_RATIO_MIN = 4, 5, 0.8
-ROW = "{:<15} {:>7} {:>8} {:>8} {:>7} {:>13} {:>9} {:>6} {:>9} {:>10}  {}"
+ROW = "{:<17} {:>7} {:>8} {:>8} {:>7} {:>13} {:>9} {:>6} {:>9} {:>10}  {}"
 
 
 def own_partition(i: int) -> int:
@@ -51,6 +53,9 @@ REQUESTS: dict[str, tuple[str, Callable[[str, int], Json]]] = {
     "partiql": ("ExecuteStatement", lambda table, _: {"Statement": f'SELECT * FROM "{table}" WHERE contains(samples, -1) OR contains(samples, 2499)'}),
 }
 JOBS = ("backfill", "restore")
+UNCACHED = "uncached-searches"
+SEARCHES = ("searches", UNCACHED)
+SCENARIOS = [*REQUESTS, *JOBS, *SEARCHES]
 
 
 @dataclasses.dataclass
@@ -144,6 +149,15 @@ def prepare_requests(name: str, seconds: float) -> Callable[[], Work]:
     return partial(send_requests, [client.sign(operation, **parameters(table, i)) for i in range(CONNECTIONS)], seconds)
 
 
+def prepare_searches(cluster: Cluster, items: int, seconds: float) -> Callable[[], Work]:
+    client, table, numbers = Client(PORT), f"busy-{time.time_ns()}", [number(n) for n in range(256)]
+    vectors_table.create(client, table, DIMENSIONS, "EUCLIDEAN")
+    orders.fill(client, table, ({"id": number(i), "v": {"L": [numbers[n] for n in orders.rng.randbytes(DIMENSIONS)]}} for i in range(items)))
+    vectors_table.wait_until_indexed(cluster, table)
+    searches = [vectors_table.search(table, orders.rng.randbytes(DIMENSIONS)) for _ in range(CONNECTIONS)]
+    return partial(send_requests, [client.sign("SearchVectors", **search) for search in searches], seconds)
+
+
 def delete_index() -> None:
     client = Client(PORT)
     client.call("UpdateTable", TableName="source", GlobalSecondaryIndexUpdates=[{"Delete": {"IndexName": "by-depot"}}])
@@ -157,9 +171,12 @@ def delete_busy_tables() -> None:
             client.exchange(client.sign("DeleteTable", TableName=table))  # the previous scenario's tables may be going already
 
 
-def measure(name: str, args: argparse.Namespace, worker: Executor, bound_ms: float) -> bool:
+def measure(name: str, args: argparse.Namespace, cluster: Cluster, worker: Executor, bound_ms: float) -> bool:
     # The turns alone and those beside the reader have separate tables, so that both spend their burst capacity and split at the same pace.
-    turns = [prepare_job(name, args.items)] * 2 if name in JOBS else [prepare_requests(name, args.seconds) for _ in range(2)]
+    if name in JOBS:
+        turns = [prepare_job(name, args.items)] * 2
+    else:
+        turns = [prepare_searches(cluster, args.vectors, args.seconds) if name in SEARCHES else prepare_requests(name, args.seconds) for _ in range(2)]
     reads = Reads()
     work: list[list[Work]] = [[], []]
     for i in range(args.rounds):
@@ -180,16 +197,9 @@ def measure(name: str, args: argparse.Namespace, worker: Executor, bound_ms: flo
     return not missed
 
 
-def main() -> int:
-    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    p.add_argument("build", type=pathlib.Path)
-    p.add_argument("--only", nargs="+", choices=[*REQUESTS, *JOBS], default=[*REQUESTS, *JOBS], metavar="SCENARIO", help="%(choices)s")
-    p.add_argument("--rounds", type=int, default=3, help="each has one turn alone and one beside the reader")
-    p.add_argument("--seconds", type=float, default=1.7, help="length of a turn of requests")
-    p.add_argument("--items", type=int, default=20_000, help="size of the table that is backfilled and restored")
-    args = p.parse_args()
+def measure_on_cluster(names: list[str], args: argparse.Namespace, settings: dict[str, str]) -> bool:
     # The busy clients have their own process, so that the reader does not wait for Python's interpreter lock.
-    with running_cluster(args.build, args.build / "bench/bench_load", PORT, limited=True), ProcessPoolExecutor(1) as worker:
+    with running_cluster(args.build, args.build / "bench/bench_load", PORT, limited=True, settings=settings) as cluster, ProcessPoolExecutor(1) as worker:
         orders.create_plain(Client(PORT), "quiet")
         orders.fill(Client(PORT), "quiet", [key(0)])
         alone = Reads()
@@ -197,8 +207,24 @@ def main() -> int:
         bound_ms = P99_FACTOR * percentile(alone.ms, 99) + P99_ALLOWANCE_MS
         print(ROW.format("beside", "reads", "p50 ms", "p99 ms", "failed", "busy alone/s", "beside/s", "ratio", "rejected", "CPU steal", ""))
         print(ROW.format("nothing", *alone.cells(), "", "", "", "", alone.steal(), f"p99 may reach {bound_ms:.1f} ms"), flush=True)
-        passed = [measure(name, args, worker, bound_ms) for name in args.only]
-    return int(alone.failed > 0 or not all(passed))
+        passed = [measure(name, args, cluster, worker, bound_ms) for name in names]
+    return alone.failed == 0 and all(passed)
+
+
+def main() -> int:
+    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    p.add_argument("build", type=pathlib.Path)
+    p.add_argument("--only", nargs="+", choices=SCENARIOS, default=SCENARIOS, metavar="SCENARIO", help="%(choices)s")
+    p.add_argument("--rounds", type=int, default=3, help="each has one turn alone and one beside the reader")
+    p.add_argument("--seconds", type=float, default=1.7, help="length of a turn of requests")
+    p.add_argument("--items", type=int, default=20_000, help="size of the table that is backfilled and restored")
+    p.add_argument("--vectors", type=int, default=20_000, help="size of the table that is searched")
+    args = p.parse_args()
+    ordinary = [name for name in args.only if name != UNCACHED]
+    passed = not ordinary or measure_on_cluster(ordinary, args, {})
+    if UNCACHED in args.only:
+        passed &= measure_on_cluster([UNCACHED], args, {"TERCET_VECTOR_CACHE_BYTES": str(args.vectors * DIMENSIONS // 10)})
+    return int(not passed)
 
 
 if __name__ == "__main__":

@@ -83,7 +83,7 @@ def index(name: str, projection: str, *keys: str) -> Json:
 def wait_until_active(client: Client, table: str) -> None:
     def is_active() -> bool:
         found = client.call("DescribeTable", TableName=table)["Table"]
-        return {found["TableStatus"], *(each["IndexStatus"] for each in found.get("GlobalSecondaryIndexes", []))} == {"ACTIVE"}
+        return {found["TableStatus"], *(each["IndexStatus"] for each in found.get("GlobalSecondaryIndexes", []) + found.get("VectorIndexes", []))} == {"ACTIVE"}
     wait_for(f"the table {table}", is_active)
 
 

@@ -31,7 +31,7 @@ import orders
 from orders import Json, order, percentile
 from shop_postgres import Postgres, running_postgres
 from streams import PORT
-from streams_cluster import Client, Cluster, running_cluster, wait_for
+from streams_cluster import Client, Cluster, running_cluster, serialize, wait_for
 
 ITEMS, REWRITTEN_ITEMS, LARGE_ITEMS = 10_000, 2000, 300
 PORTS_APART = 400
@@ -103,9 +103,7 @@ def write_requests(operation: Operation, path: pathlib.Path) -> None:
     client = Client(PORT)
     with path.open("wb") as file:
         for _ in range(operation.distinct):
-            body, headers = client.sign(operation.target, **operation.parameters())
-            lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-            file.write(f"POST / HTTP/1.1\r\nHost: 127.0.0.1:{PORT}\r\n{lines}Content-Length: {len(body)}\r\n\r\n".encode() + body + b"\0")
+            file.write(serialize(client.sign(operation.target, **operation.parameters()), PORT) + b"\0")
 
 
 def take_turn(cluster: Cluster, requests: pathlib.Path, args: argparse.Namespace, result: Result) -> None:

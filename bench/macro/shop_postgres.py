@@ -89,12 +89,16 @@ def document(item: Json) -> str:
     return json.dumps({name: untyped(value) for name, value in item.items() if name not in ("pk", "sk")})
 
 
+def debian_programs() -> pathlib.Path:
+    installed = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/pgbench"))
+    if not installed:
+        sys.exit("PostgreSQL is not installed; run `apt-get install postgresql`, or pass --no-postgres")
+    return installed[-1].parent
+
+
 class Postgres:
-    def __init__(self, folder: pathlib.Path, port: int) -> None:
-        installed = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/pgbench"))
-        if not installed:
-            sys.exit("PostgreSQL is not installed; run `apt-get install postgresql`, or pass --no-postgres")
-        self.programs, self.folder, self.port = installed[-1].parent, folder, port
+    def __init__(self, programs: pathlib.Path, folder: pathlib.Path, port: int) -> None:
+        self.programs, self.folder, self.port = programs, folder, port
         self.name = f"PostgreSQL {self.programs.parent.name}"
         self.env = {"PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "bench", "PGDATABASE": "postgres", "PGPASSWORD": secrets.token_hex()}
         self.servers: dict[str, subprocess.Popen[str]] = {}
@@ -114,13 +118,15 @@ class Postgres:
     def sql(self, text: str) -> str:
         return self.output_of(self.spawn("psql", "-XAtq", "-v", "ON_ERROR_STOP=1"), text)
 
-    def start(self) -> None:
+    def start(self, settings: str) -> None:
         (self.folder / "password").write_text(self.env["PGPASSWORD"])
         self.output_of(self.spawn("initdb", "primary", "--username=bench", "--auth=md5", "--pwfile=password", "--locale=C", "--encoding=UTF8",
                                   "--data-checksums", "--no-sync"))
-        (self.folder / "primary/postgresql.conf").write_text(SETTINGS)
+        (self.folder / "primary/postgresql.conf").write_text(settings)
         self.servers["primary"] = self.spawn("postgres", "-D", "primary")
         wait_for("PostgreSQL", lambda: self.spawn("pg_isready").wait() == 0)
+
+    def start_standbys(self) -> None:
         for i, name in enumerate(("standby-a", "standby-b"), 1):
             self.output_of(self.spawn("pg_basebackup", "-D", name, "--write-recovery-conf", "--checkpoint=fast", "--no-sync"))
             self.servers[name] = self.spawn("postgres", "-D", name, "-p", self.port + i)
@@ -164,13 +170,15 @@ class Postgres:
 
 
 @contextlib.contextmanager
-def running_postgres(port: int) -> Iterator[Postgres]:
+def running_postgres(port: int, programs: pathlib.Path | None = None, settings: str = SETTINGS, replicated: bool = True) -> Iterator[Postgres]:
     with tempfile.TemporaryDirectory(prefix="tercet-bench-", dir=os.environ.get("TERCET_BENCH_DIR", "/var/tmp")) as folder:
-        postgres = Postgres(pathlib.Path(folder), port)
+        postgres = Postgres(programs or debian_programs(), pathlib.Path(folder), port)
         if USER:
             shutil.chown(folder, USER)
         try:
-            postgres.start()
+            postgres.start(settings)
+            if replicated:
+                postgres.start_standbys()
             yield postgres
         finally:
             for server in postgres.servers.values():

@@ -32,14 +32,23 @@ def wait_for(what: str, holds: Callable[[], bool]) -> None:
         time.sleep(0.1)
 
 
+def serialize(request: Signed, port: int) -> bytes:
+    body, headers = request
+    lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+    return f"POST / HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\n{lines}Content-Length: {len(body)}\r\n\r\n".encode() + body
+
+
 class Client:
     def __init__(self, port: int, service: str = "DynamoDB", region: str = "us-east-1") -> None:
         self.signer = SigV4Auth(CREDENTIALS, "dynamodb", region)
         self.service, self.connection = service, http.client.HTTPConnection("127.0.0.1", port, timeout=60)
 
     def sign(self, operation: str, **parameters: object) -> Signed:
+        return self.sign_body(operation, json.dumps(parameters).encode())
+
+    def sign_body(self, operation: str, body: bytes) -> Signed:
         headers = {"X-Amz-Target": f"{self.service}_20120810.{operation}", "Content-Type": "application/x-amz-json-1.0"}
-        request = AWSRequest("POST", f"http://127.0.0.1:{self.connection.port}/", headers, json.dumps(parameters).encode())
+        request = AWSRequest("POST", f"http://127.0.0.1:{self.connection.port}/", headers, body)
         self.signer.add_auth(request)
         return request.data, dict(request.headers)
 
@@ -82,10 +91,10 @@ class Cluster:
         self.daemons: dict[str, dict[str, Any]] = {}
         self.item_bytes = itertools.cycle(range(880, 920))
 
-    def tercet(self, *args: str, limited: bool = False) -> str:
+    def tercet(self, *args: str, limited: bool = False, settings: dict[str, str] | None = None) -> str:
         # Without a limit, partitions are neither throttled nor split for their load.
         done = subprocess.run([self.build / "bin/tercet", "local", *args, "--data", self.data], capture_output=True, text=True, check=False,
-                              env=os.environ | ({} if limited else {"TERCET_PARTITION_WRITE_UNITS": "0"}))
+                              env=os.environ | ({} if limited else {"TERCET_PARTITION_WRITE_UNITS": "0"}) | (settings or {}))
         if done.returncode:
             sys.exit(f"tercet local {args[0]}: {done.stderr}")
         return done.stdout
@@ -127,11 +136,13 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running_cluster(build: pathlib.Path, load: pathlib.Path, port: int, *up_args: str, limited: bool = False) -> Iterator[Cluster]:
+def running_cluster(build: pathlib.Path, load: pathlib.Path, port: int, *up_args: str, limited: bool = False,
+                    settings: dict[str, str] | None = None) -> Iterator[Cluster]:
+    """`settings` are environment variables for the daemons."""
     with tempfile.TemporaryDirectory(prefix="tercet-bench-", dir=os.environ.get("TERCET_BENCH_DIR", "/var/tmp")) as data:
         cluster = Cluster(build, load, port, data)
         try:
-            cluster.tercet("up", "--port", str(port), *up_args, limited=limited)
+            cluster.tercet("up", "--port", str(port), *up_args, limited=limited, settings=settings)
             cluster.daemons = {daemon["node"]: daemon for daemon in json.loads(cluster.tercet("ps", "--json"))}
             yield cluster
         finally:

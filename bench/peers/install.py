@@ -1,4 +1,5 @@
 """Install the compared programs from their official registries. Each gets its own directory, which is cached between runs."""
+import hashlib
 import os
 import pathlib
 import shutil
@@ -63,6 +64,14 @@ def crate(name: str, version: str, features: str) -> pathlib.Path:
 def npm(name: str, version: str) -> pathlib.Path:
     return kept(f"{name}-{version}", "npm",
                 lambda to: call("npm", "install", "--prefix", str(to), "--omit=dev", "--no-audit", "--no-fund", f"{name}@{version}"))
+
+
+def python(name: str, requirements: pathlib.Path) -> pathlib.Path:
+    """Return the interpreter of a virtual environment that has the requirements."""
+    def fill(to: pathlib.Path) -> None:
+        call("/usr/bin/python3", "-m", "venv", str(to))
+        call(str(to / "bin/pip"), "install", "-q", "-r", str(requirements))
+    return kept(f"{name}-{hashlib.sha256(requirements.read_bytes()).hexdigest()[:8]}", "PyPI", fill) / "bin/python"
 
 
 def debian(package: str) -> pathlib.Path:
