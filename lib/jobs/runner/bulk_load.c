@@ -113,7 +113,9 @@ static tc_err count_index_units(struct bulk_job *x, const Tercet__Pb__IndexUnits
     if (find_index(x->table, used->id) == NULL)
         TC_TRY(bulk__read_table(x)); /* the index is new */
     const Tercet__Pb__IndexDescriptor *index = find_index(x->table, used->id);
-    if (index)
+    if (index && index->vector)
+        usage_of(x->r, index)->vector_bytes += used->units;
+    else if (index)
         usage_of(x->r, index)->units += used->units;
     return TC_OK;
 }
@@ -133,6 +135,17 @@ static tc_err on_put_done(void *user, const struct bulk_put *put, tc_err result,
     for (size_t i = 0; i < reply->n_index_units; i++)
         TC_TRY(count_index_units(l->job, reply->index_units[i]));
     return TC_OK;
+}
+
+static uint64_t index_units(void *user, const Tercet__Pb__ItemReply *reply) {
+    const struct load *l = user;
+    uint64_t units = 0;
+    for (size_t i = 0; i < reply->n_index_units; i++) {
+        const Tercet__Pb__IndexDescriptor *x = find_index(l->job->table, reply->index_units[i]->id);
+        if (x && x->vector == NULL)
+            units += reply->index_units[i]->units;
+    }
+    return units;
 }
 
 static bool may_send(void *user) {
@@ -334,6 +347,7 @@ tc_err bulk__load(struct bulk_job *x) {
         .may_send = may_send,
         .query_nodes = query_nodes,
         .done = on_put_done,
+        .index_units = index_units,
         .user = &l});
     tc_err err = load_objects(&l);
     bulk_writer_free(l.writer);

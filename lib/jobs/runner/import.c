@@ -14,7 +14,8 @@
 #include <stdio.h>
 
 enum {
-    ATTRIBUTES_MAX = 128, /* key attributes of the table and its indexes */
+    /* The keys of the table and its indexes, and the filters of its vector indexes. */
+    ATTRIBUTES_MAX = 2 + INDEX_DEFS_MAX * 2 * INDEX_KEY_ATTRS_MAX + INDEX_SCHEMA_FILTERS_MAX,
     HEADER_MAX = 4096,
     LOGGED_MAX = 100, /* invalid rows that are logged individually */
     LISTED_MAX = 5,   /* invalid rows that the import's failure message lists */
@@ -105,6 +106,9 @@ static struct transfer_rows_config config_of(struct import_job *x) {
         const Tercet__Pb__IndexDescriptor *d = x->table->indexes[k];
         add_attributes(x, d->hash_keys, d->n_hash_keys, /* of_table= */ false);
         add_attributes(x, d->range_keys, d->n_range_keys, /* of_table= */ false);
+        /* Only CSV needs the types of filters. Other formats may have empty ones, unlike keys. */
+        if (d->vector && i->format == TERCET__PB__DATA_FORMAT__DATA_CSV)
+            add_attributes(x, d->vector->filters, d->vector->n_filters, /* of_table= */ false);
     }
     x->header = tc_calloc(i->n_header + 1, sizeof *x->header);
     for (size_t k = 0; k < i->n_header; k++)

@@ -97,10 +97,10 @@ uint64_t bulk_table_units(const struct bulk_put *put, const Tercet__Pb__ItemRepl
 }
 
 /* The units that are known only from the response. */
-static uint64_t extra_units(const struct bulk_put *put, const Tercet__Pb__ItemReply *reply) {
-    uint64_t units = bulk_table_units(put, reply) - item_units(put);
-    for (size_t i = 0; i < reply->n_index_units; i++)
-        units += reply->index_units[i]->units;
+static uint64_t extra_units(const struct bulk_writer *w, const struct slot *s) {
+    uint64_t units = bulk_table_units(&s->put, s->reply) - item_units(&s->put);
+    if (w->config.index_units)
+        units += w->config.index_units(w->config.user, s->reply);
     return units;
 }
 
@@ -146,7 +146,7 @@ static tc_err send_put(struct bulk_writer *w, struct slot *s) {
 
 static tc_err finish_put(struct bulk_writer *w, struct slot *s, tc_err result) {
     TC_TRY(w->config.done(w->config.user, &s->put, result, s->reply));
-    bucket_debit(&w->pace, extra_units(&s->put, s->reply) * CAPACITY_UNIT_MU, daemon_now_ns());
+    bucket_debit(&w->pace, extra_units(w, s) * CAPACITY_UNIT_MU, daemon_now_ns());
     (void)tc_map_del(&w->by_key, proto_slice(s->put.request->key));
     TC_ASSERT(w->by_key.count < w->config.window && s->due_ns == 0);
     w->bytes -= put_bytes(&s->put);

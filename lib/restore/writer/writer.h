@@ -34,6 +34,9 @@ struct bulk_writer_config {
      * error fails the writer. */
     tc_err (*done)(void *user, const struct bulk_put *put, tc_err result,
                    const Tercet__Pb__ItemReply *reply);
+    /* Return the write units that a put used in indexes. Called after `done`. May be NULL if there
+     * is no limit. */
+    uint64_t (*index_units)(void *user, const Tercet__Pb__ItemReply *reply);
     void *user;
 };
 

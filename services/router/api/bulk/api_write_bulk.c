@@ -71,11 +71,27 @@ static void member_bytes(struct tc_buf *out, const char *name, uint64_t units) {
 static void member_indexes(struct tc_buf *out, const Tercet__Pb__BulkRecord *r, bool global) {
     size_t count = 0;
     for (size_t i = 0; i < r->n_indexes; i++) {
-        if ((bool)r->indexes[i]->global != global)
+        if ((bool)r->indexes[i]->global != global || r->indexes[i]->units == 0)
             continue;
         if (count++ == 0)
             json_add_object(out, global ? "GlobalSecondaryIndexes" : "LocalSecondaryIndexes");
         member_bytes(out, r->indexes[i]->name, r->indexes[i]->units);
+    }
+    if (count > 0)
+        json_close(out, "}");
+}
+
+static void member_vector_indexes(struct tc_buf *out, const Tercet__Pb__BulkRecord *r) {
+    size_t count = 0;
+    for (size_t i = 0; i < r->n_indexes; i++) {
+        if (r->indexes[i]->vector_bytes == 0)
+            continue;
+        if (count++ == 0)
+            json_add_object(out, "VectorIndexes");
+        json_add_name(out, tc_slice_str(r->indexes[i]->name));
+        json_begin(out);
+        json_add_u64(out, "BulkPutVectorBytes", r->indexes[i]->vector_bytes);
+        json_close(out, "}");
     }
     if (count > 0)
         json_close(out, "}");
@@ -92,6 +108,7 @@ static void member_usage(struct tc_buf *out, const Tercet__Pb__BulkRecord *r) {
     member_bytes(out, "Table", r->table_units);
     member_indexes(out, r, /* global= */ false);
     member_indexes(out, r, /* global= */ true);
+    member_vector_indexes(out, r);
     json_close(out, "}]");
 }
 
