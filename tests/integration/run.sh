@@ -19,7 +19,7 @@ export TERCET_SEGMENT_AGE_MS=3000 TERCET_BUNDLE_WAIT_MS=100 TERCET_COUNT_INTERVA
 PIP_NO_DEPS=1 ./venv.sh "$build/venv" requirements.txt
 
 # The slowest files come first in each list, so that none of them is left running alone at the end.
-api=(test_{indexes,released,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
+api=(test_{indexes,released,vector_tables,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
 slow=(test_{heal,migrate,archive_copy,backup_api,replicator,recover_transactions,operator,triggers,authorization,every_operation}.py)
 mapfile -t release_only < <(grep -v '^#' release_only.txt)
 own_steps=(test_{kubernetes_tokens,real_key_services}.py) # ./dev test tokens keys

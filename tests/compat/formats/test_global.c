@@ -127,10 +127,40 @@ static void test_settings_with_a_target(void **state) {
     tc_arena_deinit(&arena);
 }
 
+static void test_settings_with_a_vector_index(void **state) {
+    Tercet__Pb__KeyAttribute key = TERCET__PB__KEY_ATTRIBUTE__INIT, *keys = &key;
+    Tercet__Pb__VectorDefinition vector = TERCET__PB__VECTOR_DEFINITION__INIT;
+    Tercet__Pb__IndexDescriptor index = TERCET__PB__INDEX_DESCRIPTOR__INIT, *indexes = &index;
+    Tercet__Pb__TableDescriptor table = TERCET__PB__TABLE_DESCRIPTOR__INIT;
+    struct tc_arena arena = {0};
+    (void)state;
+    key.name = proto_bytes(TC_SLICE_LIT("id"));
+    key.type = (char[]){"S"};
+    vector.attribute = proto_bytes(TC_SLICE_LIT("v"));
+    vector.dimensions = 3;
+    vector.distance = TERCET__PB__VECTOR_DISTANCE__DISTANCE_DOT_PRODUCT;
+    index.name = (char[]){"near"};
+    index.global = true;
+    index.vector = &vector;
+    table.keys = index.hash_keys = &keys;
+    table.n_keys = index.n_hash_keys = 1;
+    table.indexes = &indexes;
+    table.n_indexes = 1;
+    table.billing = TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND;
+    const struct tc_slice settings = schema_settings_of(&table, &arena);
+    golden_same("index/settings-vector-v1", settings);
+    /* An earlier release must fail to unpack them, or it would build an ordinary global index. */
+    assert_null(proto_arena_unpack(&arena, table.base.descriptor, settings));
+    assert_true(schema_settings_are_valid(settings, NULL));
+    assert_int_equal(schema_settings_decode(settings, &arena)->indexes[0]->vector->dimensions, 3);
+    tc_arena_deinit(&arena);
+}
+
 int global_formats(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_settings_with_nul_names),
         cmocka_unit_test(test_settings_with_a_target),
+        cmocka_unit_test(test_settings_with_a_vector_index),
         cmocka_unit_test(test_version_row),
         cmocka_unit_test(test_horizon),
         cmocka_unit_test(test_replication_row),

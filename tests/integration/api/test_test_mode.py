@@ -17,6 +17,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from conftest import BIN, KEY, REGION, SECRET, http_get, start
+from test_vector_tables import point, vector, vector_index
 from waiting import wait_for
 
 GUIDE = pathlib.Path(__file__).parents[3] / "docs/using/test-mode.md"
@@ -250,6 +251,19 @@ def test_reset_empties_every_table(db, mode):
     assert post(mode, "Reset", {}) == (200, {"Tables": len(names)})
     assert [count(db, name) for name in names] == [0] * len(names) and count(db, "large", IndexName="by-group") == 0
     assert [db.describe_table(TableName=name)["Table"] for name in names] == before
+
+
+def test_vector_indexes_are_current(db, mode):
+    def hits():
+        return len(db.search_vectors(TableName="points", IndexName="near", SearchVector=vector(0, 0)["L"], TopK=5)["SearchResults"])
+    db.create_table(TableName="points", BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+                    AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
+    db.put_item(TableName="points", Item=point("a", 1, 1))
+    db.update_table(TableName="points", VectorIndexUpdates=[{"Create": vector_index()}])
+    assert hits() == 1
+    db.transact_write_items(TransactItems=[{"Put": {"TableName": "points", "Item": point("b", 2, 2)}}])
+    assert hits() == 2
+    assert post(mode, "Reset", {})[0] == 200 and hits() == 0
 
 
 def test_reset_deletes_every_table(db, mode):

@@ -12,6 +12,7 @@ import pytest
 
 from conftest import BIN, Cluster, free_base, wait_for
 from test_backup_api import creation
+from test_vector_tables import vector_index
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "chaos"))
 from control import Control  # noqa: E402
@@ -52,14 +53,18 @@ def unpack(commit, data):
 
 
 def check_new_jobs_are_rejected(db):
-    """A daemon of the release would skip these jobs, or run them without regard to their format or filter."""
+    """A daemon of the release would skip these jobs, or run them without regard to their format, filter or vector index."""
     export = {"TableArn": db.describe_table(TableName="orders")["Table"]["TableArn"], "S3Bucket": "dumps"}
     load = {"S3BucketSource": {"S3Bucket": "dumps"}, "TableCreationParameters": creation("imported")}
     bulk = {"InputS3Configuration": {"S3Bucket": "dumps", "InputFormat": "DYNAMODB_JSON"}, "OutputS3Configuration": {"OutputType": []}}
+    vectors = creation("vectors", VectorIndexes=[vector_index()])
     for call, parameters in ((db.export_table_to_point_in_time, {**export, "ExportFormat": "ION"}),
                              (db.export_table_to_point_in_time, {**export, "FilterSpecification": {"ProjectionExpression": "a"}}),
                              (db.start_bulk_put_items, {**bulk, "TableName": "orders"}),
                              (db.put_resource_policy, {"ResourceArn": export["TableArn"], "Policy": "{}"}),
+                             (db.create_table, vectors),
+                             (db.update_table, {"TableName": "orders", "VectorIndexUpdates": [{"Create": vector_index()}]}),
+                             (db.import_table, {**load, "InputFormat": "DYNAMODB_JSON", "TableCreationParameters": vectors}),
                              (db.import_table, {**load, "InputFormat": "ION"})):
         with pytest.raises(db.exceptions.ClientError, match=r"ValidationException.*tercet upgrade finalize"):
             call(**parameters)

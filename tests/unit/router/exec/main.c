@@ -29,6 +29,7 @@ int main(void) {
         cmocka_unit_test(index_decreases),
         cmocka_unit_test(index_maxima_have_bounds),
         cmocka_unit_test(index_is_dropped),
+        cmocka_unit_test(vector_index_changes_do_not_overlap),
         cmocka_unit_test(index_throughput_changes),
         cmocka_unit_test(index_follows_the_billing_mode),
         cmocka_unit_test(index_start_keys),

@@ -231,6 +231,37 @@ void index_is_dropped(void **state) {
     deinit_fixture(&f);
 }
 
+void vector_index_changes_do_not_overlap(void **state) {
+    (void)state;
+    struct fixture f;
+    init_fixture(&f, /* on_demand= */ true);
+    struct api_index secondary = index_named("other"), vector = index_named("near");
+    vector.vector = &(struct api_vector_attribute){TC_SLICE_LIT("v")};
+    vector.dimensions.value = 2;
+    vector.distance = API_DISTANCE_COSINE;
+    struct api_index_update u[] = {{.create = &vector},
+                                   {.del = &(struct api_index_delete){vector.name}},
+                                   {.create = &secondary}};
+    const struct api_update_table create = {.vector_updates = {true, &u[0], 1}},
+                                  cancel = {.vector_updates = {true, &u[1], 1}},
+                                  create_secondary = {.index_updates = {true, &u[2], 1}};
+    assert_int_equal(create_index(&f, secondary), API_OK);
+    assert_int_equal(exec__check_vector_overlap(&f.diag, &create, f.d), API_LIMIT_EXCEEDED);
+    f.d->indexes[0]->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+    assert_int_equal(exec__check_vector_overlap(&f.diag, &create, f.d), API_OK);
+
+    assert_int_equal(exec__change_indexes(&f.c, &create, f.d), API_OK);
+    assert_int_equal(exec__check_vector_overlap(&f.diag, &create_secondary, f.d),
+                     API_LIMIT_EXCEEDED);
+    assert_false(exec__deletes_new_index(&cancel, f.d));
+    assert_int_equal(exec__check_vector_overlap(&f.diag, &cancel, f.d), API_RESOURCE_IN_USE);
+    f.d->indexes[1]->backfilling = true;
+    assert_true(exec__deletes_new_index(&cancel, f.d));
+    assert_int_equal(exec__change_indexes(&f.c, &cancel, f.d), API_OK);
+    assert_int_equal(exec__check_vector_overlap(&f.diag, &create, f.d), API_LIMIT_EXCEEDED);
+    deinit_fixture(&f);
+}
+
 void index_throughput_changes(void **state) {
     (void)state;
     struct fixture f;

@@ -49,6 +49,7 @@ void index_keeps_types(void **state);
 void index_decreases(void **state);
 void index_maxima_have_bounds(void **state);
 void index_is_dropped(void **state);
+void vector_index_changes_do_not_overlap(void **state);
 void index_throughput_changes(void **state);
 void index_follows_the_billing_mode(void **state);
 void index_start_keys(void **state);

@@ -291,6 +291,26 @@ static void unusable_settings_are_not_applied(void **state) {
     assert_true(!apply(eu) && eu->wcu == 5);
 }
 
+static void vector_definitions_are_validated(void **state) {
+    (void)state;
+    Tercet__Pb__IndexDescriptor *x = us->indexes[0];
+    x->vector = proto_arena_new(&arena, &tercet__pb__vector_definition__descriptor);
+    x->vector->attribute = proto_bytes(TC_SLICE_LIT("vector"));
+    x->vector->dimensions = 4096;
+    EXPECT_INVALID(billing, TERCET__PB__BILLING_MODE__BILLING_PROVISIONED);
+    us->billing = TERCET__PB__BILLING_MODE__BILLING_ON_DEMAND;
+    us->rcu = us->wcu = x->rcu = x->wcu = 0;
+    assert_true(schema_settings_are_valid(schema_settings_of(us, &arena), NULL));
+    EXPECT_INVALID(indexes[0]->global, false);
+    EXPECT_INVALID(indexes[0]->max_write_units, 1);
+    EXPECT_INVALID(indexes[0]->vector->dimensions, 0);
+    EXPECT_INVALID(indexes[0]->vector->dimensions, 4097);
+    EXPECT_INVALID(indexes[0]->vector->distance, (Tercet__Pb__VectorDistance)-1);
+    EXPECT_INVALID(indexes[0]->vector->hash_position, 1);
+    EXPECT_INVALID(indexes[0]->vector->attribute, us->keys[0]->name);
+    EXPECT_INVALID(indexes[0]->vector->attribute, proto_bytes(TC_SLICE_LIT("\xff")));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void) {
@@ -301,6 +321,7 @@ int main(void) {
         TEST(a_recreated_index_is_built_again),
         TEST(a_restored_replica_gets_new_captures),
         TEST(unusable_settings_are_not_applied),
+        TEST(vector_definitions_are_validated),
         TEST(settings_can_change_while_the_stream_is_being_enabled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
