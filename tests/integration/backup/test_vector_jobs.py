@@ -47,11 +47,13 @@ def test_restores(db: Any) -> None:
                   {"SearchSchema": elements("HASH", "tag")}):
         assert refusal(restore, **backup, TargetTableName="bad", VectorIndexOverride=[BOTH[0] | other]) == invalid(
             "The table that is restored has no such index: near")
-    restore(**backup, TargetTableName="both", GlobalSecondaryIndexOverride=[])
-    restore(**backup, TargetTableName="second", VectorIndexOverride=[FILTERED])
-    restore(**backup, TargetTableName="none", VectorIndexOverride=[], **provisioned)
     db.restore_table_to_point_in_time(SourceTableName=table, TargetTableName="first", RestoreDateTime=written, VectorIndexOverride=BOTH[:1])
-    assert [definitions(settled(db, name)) for name in ("both", "first", "second", "none")] == [BOTH, BOTH[:1], BOTH[1:], []]
+    restore(**backup, TargetTableName="both", GlobalSecondaryIndexOverride=[])
+    assert [definitions(settled(db, name)) for name in ("both", "first")] == [BOTH, BOTH[:1]]
+    restore(**backup, TargetTableName="second", VectorIndexOverride=[FILTERED])
+    assert definitions(settled(db, "second")) == [FILTERED]
+    restore(**backup, TargetTableName="none", VectorIndexOverride=[], **provisioned)
+    assert definitions(settled(db, "none")) == []
     for name in ("both", "first"):
         assert db.get_item(TableName=name, Key={"pk": {"S": "x"}}, ConsistentRead=True)["Item"] == point("x", 1)
         wait_for_nearest(db, name, "ba")
