@@ -28,12 +28,12 @@ from measure import Broken
 from orders import Json
 from programs import Dynoxide
 from streams import PORT
-from streams_cluster import Client, Cluster, running_cluster
+from streams_cluster import Cluster, running_cluster
 from vectors_api import TABLE, SearchVectors
 from vectors_data import SHIFTS, Array, Data, Reference
 from vectors_report import Report, case
 from vectors_searches import Method, Searches
-from vectors_table import search, wait_until_indexed
+from vectors_table import wait_until_indexed
 
 ROUTERS, POSTGRES_PORT, DYNOXIDE_PORT = [PORT, PORT + 1], PORT + 380, PORT + 390
 FILTERS = (False, True)
@@ -54,7 +54,7 @@ def load_tercet(cluster: Cluster, data: Data, label: str, report: Report) -> flo
     written = time.monotonic()
     wait_until_indexed(cluster, TABLE)
     indexed = time.monotonic()
-    Client(PORT).send("SearchVectors", **search(TABLE, data.queries[0].tolist()))
+    vectors_api.search_once(PORT, data.queries[0])
     searched = time.monotonic()
     report.add_load(label, items, 3, searched - began, writes_s=written - began, index_lag_s=indexed - written, first_search_s=searched - indexed,
                     cpu_s=(cluster.cpu_us() - cpu_us) / 1e6)

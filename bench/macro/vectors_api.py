@@ -38,7 +38,7 @@ class Connection:
         self.input = self.socket.makefile("rb")
 
     def send(self, request: bytes) -> bytes:
-        """Return the body of the response. A throttled request is repeated, and any other error ends the benchmark."""
+        """Return the body of the response. Like an SDK, repeat the request after throttling or a server error. Other errors end the benchmark."""
         deadline = time.monotonic() + TIMEOUT_S
         while True:
             self.socket.sendall(request)
@@ -49,8 +49,11 @@ class Connection:
             body = self.input.read(length)
             if status.startswith(b"HTTP/1.1 200"):
                 return body
-            if (b"Throttling" not in body and b"ThroughputExceeded" not in body) or time.monotonic() > deadline:
+            is_server_error = status.startswith(b"HTTP/1.1 5")
+            if not (is_server_error or b"Throttling" in body or b"ThroughputExceeded" in body) or time.monotonic() > deadline:
                 sys.exit(f"a request failed: {(status + body).decode() or 'the server closed the connection'}")
+            if is_server_error:
+                print(f"repeating a request after a server error: {body.decode()}", flush=True)
             time.sleep(THROTTLED_PAUSE_S)
 
     def close(self) -> None:
@@ -71,6 +74,11 @@ def batch_body(data: Data, items: range) -> bytes:
 
 def create(port: int, data: Data) -> None:
     vectors_table.create(Client(port), TABLE, data.vectors.shape[1], data.distance)
+
+
+def search_once(port: int, vector: Array) -> None:
+    with contextlib.closing(Connection(port)) as connection:
+        connection.send(sign("SearchVectors", json.dumps(vectors_table.search(TABLE, vector.tolist())).encode(), port))
 
 
 def write(ports: list[int], data: Data, items: range, limit_s: float = float("inf")) -> tuple[int, float]:
