@@ -99,6 +99,8 @@ static void add_storage_args(struct suite_proc *p) {
     if (p->suite->swarm.archive_gaps)
         suite_proc_arg(p, "--allow-archive-gaps=true");
     suite_proc_arg(p, "--cache-bytes=1M");
+    if (p->suite->swarm.vector_cache_bytes > 0)
+        suite_proc_arg(p, "--vector-cache-bytes=%u", p->suite->swarm.vector_cache_bytes);
     suite_proc_arg(p, "--runs-from-bytes=%s", p->suite->seed % 4 == 0 ? "4M" : "96K");
     suite_proc_arg(p, "--checkpoint-bytes=64K");
     suite_proc_arg(p, "--checkpoint-interval-ms=3s");

@@ -251,6 +251,7 @@ struct suite_swarm {
     bool canary;                 /* the cluster has a canary */
     bool streams;                /* the cluster has two tercet-streams */
     uint32_t partition_bytes;    /* above which autoadmin splits a group; 0: the default */
+    uint32_t vector_cache_bytes; /* of each storage node; 0: the default */
     uint32_t triggers;           /* tercet-trigger daemons in the first region */
     uint32_t replicators;        /* in each region */
     bool archive_gaps;           /* a full log drops unarchived entries */

@@ -1,4 +1,5 @@
 /* Routes the events of the lower layers (runtime/hooks.h) to the higher ones. */
+#include "base/mutant.h"
 #include "core/index/index_aux.h"
 #include "engine/store/archive/archive.h"
 #include "engine/store/archive/idle.h"
@@ -42,7 +43,7 @@ static void on_tree_invalidated(struct replica *r) {
     store__capture_forget(r);
     store__expire_forget(r);
     store__replication_forget(r);
-    if (r->serve.codes)
+    if (r->serve.codes && !TC_MUTANT("codes-survive-snapshot"))
         vector_cache_clear(r->serve.codes);
 }
 
@@ -108,7 +109,7 @@ static void on_mutation_applied(struct replica *r, const struct entry_mutation *
         if (tc_slice_eq(m->key, global_group_key()))
             store__replication_set(r, m->item);
     }
-    if (r->serve.codes && !index_key_is_auxiliary(m->key))
+    if (r->serve.codes && !index_key_is_auxiliary(m->key) && !TC_MUTANT("codes-miss-writes"))
         vector_cache_write(r->serve.codes, m->key, m->op == ENTRY_PUT ? m->item : TC_SLICE_EMPTY);
     if (r->reshape.presplit)
         store__presplit_applied(r, m);

@@ -6,6 +6,7 @@
 #include "core/global/version.h"
 #include "sim/suite/client/client.h"
 #include "sim/suite/global/regions.h"
+#include "sim/suite/lifetime/vectors.h"
 
 enum {
     REMOTE = 1,
@@ -79,7 +80,7 @@ static void start_expiry(void) {
 }
 
 static void start_index_change(struct life_table *t) {
-    const unsigned index = LIFE_LOCAL + 1 + life_below(LIFE_INDEXES - 1);
+    const unsigned index = life_draw_changed_index(t);
     t->indexes ^= 1U << index;
     life_request_index(&failover.index_call, t->name, index, t->indexes >> index & 1);
 }

@@ -1,6 +1,7 @@
 /* Actions that write items. */
 #include "base/minmax.h"
 #include "base/probe.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 
 enum {
@@ -17,9 +18,9 @@ struct write {
 
 static struct life_item draw_item(const struct life_table *t, uint32_t stamp) {
     struct life_item item = {.stamp = stamp};
+    const unsigned checked = life_checked_attributes(t->indexes);
     for (unsigned i = 0; i < LIFE_INDEXES; i++) {
-        bool wrong =
-            life.wrong_types && i != LIFE_LOCAL && life_one_in(t->indexes >> i & 1 ? 20 : 4);
+        bool wrong = life.wrong_types && i != LIFE_LOCAL && life_one_in(checked >> i & 1 ? 20 : 4);
         item.attributes[i] = wrong ? LIFE_NUMBER : (uint8_t)life_below(LIFE_STRINGS + 1);
     }
     if (life_one_in(4))
@@ -66,21 +67,20 @@ static void append_write(struct tc_buf *b, const struct write *w) {
 
 static const struct write *find_forbidden(const struct write *writes, size_t count) {
     for (size_t i = 0; i < count; i++)
-        for (unsigned k = 0; k < LIFE_INDEXES; k++)
-            if (writes[i].item.attributes[k] == LIFE_NUMBER && writes[i].table->indexes >> k & 1)
-                return &writes[i];
+        if (life_item_violates(&writes[i].item, writes[i].table->indexes))
+            return &writes[i];
     return NULL;
 }
 
-/* An active index rejects a number, unless an update leaves it unchanged. */
+/* An active index rejects a number or an invalid vector, unless an update leaves it unchanged. */
 static void check_accepted(const struct life_call *c, const struct write *w) {
-    const unsigned active = w->table->indexes & ~w->table->new_indexes;
+    const unsigned active = life_checked_attributes(w->table->indexes & ~w->table->new_indexes);
     const struct life_item kept =
         strstr(c->operation, "Execute") ? life_model_item(w->table, w->key) : (struct life_item){0};
     for (unsigned k = 0; k < LIFE_INDEXES; k++)
         if (active >> k & 1 && w->item.attributes[k] == LIFE_NUMBER &&
             kept.attributes[k] != LIFE_NUMBER)
-            suite_fail(life.suite, "%s stored a number in the key of an active index",
+            suite_fail(life.suite, "%s stored a value that an active index must reject",
                        c->operation);
 }
 
@@ -119,8 +119,7 @@ static bool finish_writes(struct life_call *c, const struct write *writes, size_
     return applied;
 }
 
-/* Write `count` different keys concurrently. */
-static void write_keys(struct life_table *t, uint32_t count) {
+void life_write_keys(struct life_table *t, uint32_t count) {
     struct life_call calls[LIFE_KEYS] = {0};
     struct write writes[LIFE_KEYS];
     uint32_t first = life_below(LIFE_KEYS);
@@ -143,11 +142,11 @@ static void write_keys(struct life_table *t, uint32_t count) {
 
 void life_write_many(struct life_table *t, uint32_t count) {
     for (uint32_t i = 0; i < count && life_ok(); i += LIFE_KEYS)
-        write_keys(t, LIFE_KEYS);
+        life_write_keys(t, LIFE_KEYS);
 }
 
 void life_act_write(void) {
-    write_keys(life_any_table(), 1 + life_below(LIFE_KEYS));
+    life_write_keys(life_any_table(), 1 + life_below(LIFE_KEYS));
 }
 
 /* ---- batches */

@@ -1,5 +1,6 @@
 /* Actions that need point-in-time recovery (PITR): restores to a time, exports and imports. */
 #include "sim/suite/lifetime/object_store.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <inttypes.h>
@@ -173,7 +174,8 @@ void life_act_export_import(void) {
     while (directory.len > 0 && directory.data[directory.len - 1] != '/')
         directory.len--;
     life_new_table_name(table, "imported");
-    life_table_definition(&definition, table, 0);
+    const unsigned indexes = life_importable_indexes(t);
+    life_table_definition(&definition, table, indexes);
     life_job_begin();
     life_call_start(&c, "ImportTable",
                     "{'S3BucketSource':{'S3Bucket':'exports','S3KeyPrefix':'%.*sdata/'},"
@@ -181,7 +183,7 @@ void life_act_export_import(void) {
                     "'ClientToken':'%s','TableCreationParameters':%.*s}",
                     TC_SLICE_ARGS(directory), name, TC_SLICE_ARGS(tc_buf_slice(&definition)));
     if (await_job(&c, "Import", "ImportTableDescription"))
-        life_check_copy(table, origin, t, (struct life_span){at_ms, at_ms}, 0);
+        life_check_copy(table, origin, t, (struct life_span){at_ms, at_ms}, indexes);
     tc_buf_deinit(&definition);
     life_call_deinit(&c);
 }

@@ -12,7 +12,7 @@ enum {
 };
 
 static bool has_scaling(void) {
-    return life_action_is_enabled(life_act_switch_scaling) &&
+    return life_action_is_enabled(life_act_switch_scaling) && life_profile.dimensions == 0 &&
            life_format_level() >= FORMAT_LEVEL_AUTO_SCALING;
 }
 

@@ -1,5 +1,6 @@
 /* Actions that create, change and delete tables. */
 #include "base/assert.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <stdlib.h>
@@ -37,24 +38,33 @@ static void append_key_schema(struct tc_buf *b, unsigned sort_key) {
 }
 
 static void append_index(struct tc_buf *b, unsigned index) {
-    suite_json_append(b, "{'IndexName':'%s','Projection':{'ProjectionType':'ALL'},",
-                      life_index_name(index));
-    if (life_index_is_local(index))
+    suite_json_append(b, "{'IndexName':'%s',%s", life_index_name(index),
+                      life_index_is_vector(index) ? "" : "'Projection':{'ProjectionType':'ALL'},");
+    if (life_index_is_vector(index))
+        life_vector_index_write(b, index);
+    else if (life_index_is_local(index))
         append_key_schema(b, life_index_key(index));
     else
-        suite_json_append(b, "'KeySchema':[{'AttributeName':%s,'KeyType':'HASH'}]," THROUGHPUT,
-                          life_attribute_json(life_index_key(index)));
+        suite_json_append(b, "'KeySchema':[{'AttributeName':%s,'KeyType':'HASH'}]%s",
+                          life_attribute_json(life_index_key(index)),
+                          life_profile.dimensions > 0 ? "" : "," THROUGHPUT);
     suite_json_append(b, "}");
 }
 
-static void append_indexes(struct tc_buf *b, unsigned indexes, bool local) {
+static const char *kind_of(unsigned index) {
+    if (life_index_is_vector(index))
+        return "Vector";
+    return life_index_is_local(index) ? "LocalSecondary" : "GlobalSecondary";
+}
+
+static void append_indexes(struct tc_buf *b, unsigned indexes, const char *kind) {
     bool any = false;
     for (unsigned i = 0; i < LIFE_ALL_INDEXES; i++) {
-        if (!(indexes >> i & 1) || life_index_is_local(i) != local)
+        if (!(indexes >> i & 1) || strcmp(kind_of(i), kind) != 0)
             continue;
         suite_json_append(b, ",");
         if (!any)
-            suite_json_append(b, "'%sSecondaryIndexes':[", local ? "Local" : "Global");
+            suite_json_append(b, "'%sIndexes':[", kind);
         append_index(b, i);
         any = true;
     }
@@ -62,21 +72,31 @@ static void append_indexes(struct tc_buf *b, unsigned indexes, bool local) {
         suite_json_append(b, "]");
 }
 
+/* Append AttributeDefinitions and a comma, unless the set is empty. The table's key comes first. */
+static void append_attributes(struct tc_buf *b, unsigned attributes) {
+    size_t count = 0;
+    for (unsigned n = 0; n < LIFE_ATTRIBUTES; n++) {
+        const unsigned i = (LIFE_PARTITION_KEY + n) % LIFE_ATTRIBUTES;
+        const bool is_number =
+            i == LIFE_STAMP || i == LIFE_EXPIRES || (i == LIFE_SORT_KEY && !life_profile.long_keys);
+        if (attributes >> i & 1)
+            suite_json_append(b, "%s{'AttributeName':%s,'AttributeType':'%s'}",
+                              count++ ? "," : "'AttributeDefinitions':[", life_attribute_json(i),
+                              is_number ? "N" : "S");
+    }
+    if (count > 0)
+        suite_json_append(b, "],");
+}
+
 void life_table_definition(struct tc_buf *b, const char *name, unsigned indexes) {
-    suite_json_append(b,
-                      "{'TableName':'%s'," THROUGHPUT ",'AttributeDefinitions':["
-                      "{'AttributeName':%s,'AttributeType':'S'},"
-                      "{'AttributeName':%s,'AttributeType':'%s'}",
-                      name, life_attribute_json(LIFE_PARTITION_KEY),
-                      life_attribute_json(LIFE_SORT_KEY), life_profile.long_keys ? "S" : "N");
-    for (unsigned i = 0; i < LIFE_INDEXES; i++)
-        if (indexes >> i & 1)
-            suite_json_append(b, ",{'AttributeName':%s,'AttributeType':'S'}",
-                              life_attribute_json(i));
-    suite_json_append(b, "],");
+    suite_json_append(b, "{'TableName':'%s',%s,", name,
+                      life_profile.dimensions > 0 ? "'BillingMode':'PAY_PER_REQUEST'" : THROUGHPUT);
+    append_attributes(b, 1U << LIFE_PARTITION_KEY | 1U << LIFE_SORT_KEY |
+                             life_schema_attributes(indexes));
     append_key_schema(b, LIFE_SORT_KEY);
-    append_indexes(b, indexes, /* local= */ true);
-    append_indexes(b, indexes, /* local= */ false);
+    append_indexes(b, indexes, "LocalSecondary");
+    append_indexes(b, indexes, "GlobalSecondary");
+    append_indexes(b, indexes, "Vector");
     suite_json_append(b, "}");
 }
 
@@ -107,9 +127,10 @@ void life_create_scratch_table(char ret_name[LIFE_NAME_BYTES]) {
 /* A local index keeps the items of a partition key together, so it is rarer with splits by size. */
 static unsigned draw_indexes(void) {
     if (life_profile.all_indexes && life.names == 0)
-        return LIFE_EVERY_INDEX;
+        return life_every_index();
     const bool has_local = life.suite->swarm.partition_bytes ? life_one_in(3) : !life_one_in(3);
-    return (has_local ? 1U << LIFE_LOCAL : 0) | (life_one_in(5) ? 1U << (LIFE_LOCAL + 1) : 0);
+    return (has_local ? 1U << LIFE_LOCAL : 0) | (life_one_in(5) ? 1U << (LIFE_LOCAL + 1) : 0) |
+           life_draw_vector_indexes();
 }
 
 void life_act_create_table(void) {
@@ -165,36 +186,37 @@ void life_act_delete_table(void) {
 
 void life_request_index(struct life_call *c, const char *name, unsigned index, bool adds) {
     struct tc_buf b = {0};
-    append_index(&b, index);
+    append_attributes(&b, adds ? life_schema_attributes(1U << index) : 0);
+    suite_json_append(&b, "'%sIndexUpdates':[{'%s':", kind_of(index), adds ? "Create" : "Delete");
     if (adds)
-        life_call_start(c, "UpdateTable",
-                        "{'TableName':'%s','AttributeDefinitions':[{'AttributeName':%s,"
-                        "'AttributeType':'S'}],'GlobalSecondaryIndexUpdates':[{'Create':%.*s}]}",
-                        name, life_attribute_json(index), TC_SLICE_ARGS(tc_buf_slice(&b)));
+        append_index(&b, index);
     else
-        life_call_start(c, "UpdateTable",
-                        "{'TableName':'%s','GlobalSecondaryIndexUpdates':"
-                        "[{'Delete':{'IndexName':'%s'}}]}",
-                        name, life_index_name(index));
+        suite_json_append(&b, "{'IndexName':'%s'}", life_index_name(index));
+    life_call_start(c, "UpdateTable", "{'TableName':'%s',%.*s}]}", name,
+                    TC_SLICE_ARGS(tc_buf_slice(&b)));
     tc_buf_deinit(&b);
 }
 
-void life_act_change_index(void) {
-    struct life_table *t = life_any_table();
+void life_change_index(struct life_table *t, unsigned index) {
     struct life_call c = {0};
-    unsigned index = LIFE_LOCAL + 1 + life_below(LIFE_INDEXES - 1);
+    const int wrong = life_index_is_vector(index) ? LIFE_SPOILER : (int)index;
     t->indexes ^= 1U << index;
     t->new_indexes = 1U << index;
     life_request_index(&c, t->name, index, t->indexes >> index & 1);
     bool races = t->indexes >> index & 1 && !life_one_in(4);
     for (int n = 0; races && n < RACE_MAX; n++)
-        races = life_transact(t, life.wrong_types ? (int)index : -1);
+        races = life_transact(t, life.wrong_types ? wrong : -1);
     (void)life_call_require(&c, "Exception");
     if (life_await_table(t->name, "an index was added or dropped") != t->indexes)
         suite_fail(life.suite, "UpdateTable did not change the indexes of %s", t->name);
     t->new_indexes = 0;
     life_check_table(t);
     life_call_deinit(&c);
+}
+
+void life_act_change_index(void) {
+    struct life_table *t = life_any_table();
+    life_change_index(t, life_draw_changed_index(t));
 }
 
 void life_enable_ttl(const char *name) {

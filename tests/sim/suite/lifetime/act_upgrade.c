@@ -38,6 +38,8 @@ void life_finalize_upgrade(void) {
            life_poll(since_ns, "tercet upgrade finalize fails: %.*s",
                      TC_SLICE_ARGS(tc_buf_slice(&out)))) {
     }
+    if (life_profile.dimensions > 0) /* the next action may create a vector index */
+        life_sleep_ms(PUBLISH_MS);
     finalized |= 1U << life.suite->region;
     tc_buf_deinit(&out);
     TC_PROBE("lifetime: the format level is raised");

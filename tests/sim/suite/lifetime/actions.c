@@ -6,6 +6,7 @@
 #include "sim/suite/lifetime/act_encryption.h"
 #include "sim/suite/lifetime/act_schedules.h"
 #include "sim/suite/lifetime/object_store.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 
 static const struct action {
@@ -108,6 +109,7 @@ void life_actions_step(void) {
     suite_trace(life.suite, "---- %s", actions[i].name);
     actions[i].run();
     sometimes_put_in_bulk();
+    life_vectors_step();
     life_encryption_step();
     life_upgrade_step();
 }

@@ -49,6 +49,8 @@ bool life_item_has(const struct life_item *item, unsigned attribute);
  * attributes need no item. */
 size_t life_value_write(struct tc_buf *b, unsigned attribute, uint32_t key,
                         const struct life_item *item);
+/* Append the valid vector of this key and stamp, as a bare array. */
+void life_vector_write(struct tc_buf *b, uint32_t key, uint32_t stamp);
 void life_key_write(struct tc_buf *b, uint32_t key);
 void life_item_write(struct tc_buf *b, uint32_t key, const struct life_item *item);
 /* The size of the body that brings an item without one to exactly 400 KB, including its row in a
@@ -56,6 +58,10 @@ void life_item_write(struct tc_buf *b, uint32_t key, const struct life_item *ite
 uint32_t life_body_room(const struct life_table *t, uint32_t key, const struct life_item *item);
 /* Parse an item or a key. Return false if the functions above cannot have written it. */
 bool life_item_read(struct tc_slice json, uint32_t *ret_key, struct life_item *ret_item);
+/* Return true if `json` is one of the table's items, reduced to a set of attributes that includes
+ * the sort key. */
+bool life_item_find(struct tc_slice json, const struct life_content *table, unsigned attributes,
+                    uint32_t *ret_key);
 
 /* ---- reads.c */
 

@@ -1,6 +1,7 @@
 /* Compare tables with the model, through the API alone. */
 #include "core/global/version.h"
 #include "replicator/global/service.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <string.h>
@@ -32,7 +33,8 @@ unsigned life_await_table(const char *name, const char *origin) {
         indexes = 0;
         active = suite_json_is(tc_buf_slice(&c.response), "Table.TableStatus", "ACTIVE") &&
                  read_indexes(life_call_get(&c, "Table.LocalSecondaryIndexes"), &indexes) &&
-                 read_indexes(life_call_get(&c, "Table.GlobalSecondaryIndexes"), &indexes);
+                 read_indexes(life_call_get(&c, "Table.GlobalSecondaryIndexes"), &indexes) &&
+                 read_indexes(life_call_get(&c, "Table.VectorIndexes"), &indexes);
     } while (!active &&
              life_poll(since_ns, "table %s (%s) does not become ACTIVE; last warning: %s", name,
                        origin, life.warning));
@@ -78,7 +80,9 @@ static void check_index(const char *name, unsigned index, bool has_ttl) {
 
 void life_check_indexes(const char *name, unsigned indexes, bool has_ttl) {
     for (unsigned i = 0; i < LIFE_ALL_INDEXES; i++)
-        if (indexes >> i & 1 && (i < LIFE_INDEXES || life_one_in(8)))
+        if (indexes >> i & 1 && life_index_is_vector(i))
+            life_check_searches(name, i);
+        else if (indexes >> i & 1 && (i < LIFE_INDEXES || life_one_in(8)))
             check_index(name, i, has_ttl);
 }
 

@@ -3,6 +3,7 @@
 #include "core/item/item.h"
 #include "core/json/json.h"
 #include "core/key/key.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 
 #include <inttypes.h>
@@ -10,6 +11,8 @@
 
 enum {
     BODY_OFFSETS = 4096,
+    NO_VECTOR_PERIOD = 7,
+    LIST_BYTES = 3, /* and one for each element */
 };
 
 /* ---- writing; each function returns the size of the value by DynamoDB's rules */
@@ -70,6 +73,46 @@ static size_t write_index_key(struct tc_buf *b, unsigned attribute, uint8_t valu
     return write_key_string(b, "", value, value == 1 ? 0 : long_bytes);
 }
 
+static size_t write_elements(struct tc_buf *b, uint32_t key, uint32_t stamp, uint32_t count) {
+    size_t size = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const int element = life_vector_element(key, stamp, i);
+        tc_buf_printf(b, "%s{\"N\":\"%d\"}", i ? "," : "", element);
+        size += 2U + (element != 0) + (element < 0);
+    }
+    return size;
+}
+
+void life_vector_write(struct tc_buf *b, uint32_t key, uint32_t stamp) {
+    tc_buf_append_u8(b, '[');
+    (void)write_elements(b, key, stamp, life_profile.dimensions);
+    tc_buf_append_u8(b, ']');
+}
+
+/* It is no list, is too short, or has a wrong element. It does not depend on the stamp, so that an
+ * update can leave it unchanged. */
+static size_t write_invalid_vector(struct tc_buf *b, uint32_t key) {
+    if (key % 3 == 0)
+        return write_number(b, key);
+    tc_buf_append_str(b, "{\"L\":[");
+    size_t size = LIST_BYTES + write_elements(b, key, /* stamp= */ 1, life_profile.dimensions - 1);
+    if (key % 3 == 1) {
+        tc_buf_append_str(b, life_profile.dimensions > 1 ? "," : "");
+        size += 1 + write_key_string(b, "", key, 0);
+    }
+    tc_buf_append_str(b, "]}");
+    return size;
+}
+
+static size_t write_vector(struct tc_buf *b, uint32_t key, const struct life_item *item) {
+    if (item->attributes[LIFE_SPOILER] == LIFE_NUMBER)
+        return write_invalid_vector(b, key);
+    tc_buf_append_str(b, "{\"L\":[");
+    const size_t size = LIST_BYTES + write_elements(b, key, item->stamp, life_profile.dimensions);
+    tc_buf_append_str(b, "]}");
+    return size;
+}
+
 size_t life_value_write(struct tc_buf *b, unsigned attribute, uint32_t key,
                         const struct life_item *item) {
     const uint32_t partition = life_profile.one_partition_key ? 0 : key % LIFE_PARTITION_KEYS;
@@ -86,6 +129,8 @@ size_t life_value_write(struct tc_buf *b, unsigned attribute, uint32_t key,
         return write_number(b, item->stamp);
     case LIFE_BODY:
         return write_body(b, item);
+    case LIFE_VECTOR:
+        return write_vector(b, key, item);
     default:
         return write_index_key(b, attribute, item->attributes[attribute]);
     }
@@ -102,6 +147,9 @@ bool life_item_has(const struct life_item *item, unsigned attribute) {
         return item->stamp != 0;
     case LIFE_BODY:
         return item->body_bytes != 0;
+    case LIFE_VECTOR:
+        return life_profile.dimensions > 0 && (item->stamp % NO_VECTOR_PERIOD != 0 ||
+                                               item->attributes[LIFE_SPOILER] == LIFE_NUMBER);
     default:
         return item->attributes[attribute] != LIFE_ABSENT;
     }
@@ -162,10 +210,23 @@ static uint64_t number_in(struct tc_slice value) {
     return number;
 }
 
+static bool has_values(const struct tc_slice values[LIFE_ATTRIBUTES], uint32_t key,
+                       const struct life_item *item, unsigned attributes) {
+    struct tc_buf again = {0};
+    bool ok = true;
+    for (unsigned i = 0; ok && i < LIFE_ATTRIBUTES; i++) {
+        tc_buf_clear(&again);
+        if (attributes >> i & 1 && life_item_has(item, i))
+            (void)life_value_write(&again, i, key, item);
+        ok = tc_slice_eq(tc_buf_slice(&again), values[i]);
+    }
+    tc_buf_deinit(&again);
+    return ok;
+}
+
 bool life_item_read(struct tc_slice json, uint32_t *ret_key, struct life_item *ret_item) {
     struct tc_slice values[LIFE_ATTRIBUTES] = {0};
-    struct tc_buf again = {0};
-    bool ok = split_item(json, values);
+    const bool ok = split_item(json, values);
     *ret_key = (uint32_t)number_in(values[LIFE_SORT_KEY]);
     *ret_item = (struct life_item){.stamp = (uint32_t)number_in(values[LIFE_STAMP]),
                                    .expires_s = number_in(values[LIFE_EXPIRES])};
@@ -173,13 +234,15 @@ bool life_item_read(struct tc_slice json, uint32_t *ret_key, struct life_item *r
         ret_item->body_bytes = (uint32_t)(values[LIFE_BODY].len - strlen("{'S':''}"));
     for (unsigned i = 0; i < LIFE_INDEXES; i++)
         ret_item->attributes[i] = (uint8_t)number_in(values[i]);
-    ok &= *ret_key < LIFE_KEYS && ret_item->body_bytes <= ITEM_BYTES_MAX;
-    for (unsigned i = 0; ok && i < LIFE_ATTRIBUTES; i++) {
-        tc_buf_clear(&again);
-        if (life_item_has(ret_item, i))
-            (void)life_value_write(&again, i, *ret_key, ret_item);
-        ok = tc_slice_eq(tc_buf_slice(&again), values[i]);
-    }
-    tc_buf_deinit(&again);
-    return ok;
+    return ok && *ret_key < LIFE_KEYS && ret_item->body_bytes <= ITEM_BYTES_MAX &&
+           has_values(values, *ret_key, ret_item, /* attributes= */ ~0U);
+}
+
+bool life_item_find(struct tc_slice json, const struct life_content *table, unsigned attributes,
+                    uint32_t *ret_key) {
+    struct tc_slice values[LIFE_ATTRIBUTES] = {0};
+    const bool ok = split_item(json, values);
+    *ret_key = (uint32_t)number_in(values[LIFE_SORT_KEY]);
+    return ok && *ret_key < LIFE_KEYS &&
+           has_values(values, *ret_key, &table->items[*ret_key], attributes);
 }

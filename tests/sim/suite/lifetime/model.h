@@ -19,13 +19,21 @@ enum {
 };
 
 /* Attribute i is the key of index i. Index 0 is local, and 1 and 2 are global. A table may also
- * have 4 more local and 18 more global indexes, whose key is attribute 0 and which never change. */
+ * have 4 more local and 18 more global indexes, whose key is attribute 0 and which never change.
+ * The last 5 are vector indexes (vectors.h). */
 enum {
     LIFE_LOCAL = 0,
     LIFE_INDEXES = 3,
-    LIFE_ALL_INDEXES = 25,
-    LIFE_EVERY_INDEX = (1 << LIFE_ALL_INDEXES) - 1,
+    LIFE_FIRST_VECTOR = 25,
+    LIFE_VECTOR_INDEXES = 5,
+    LIFE_ALL_INDEXES = LIFE_FIRST_VECTOR + LIFE_VECTOR_INDEXES,
+    LIFE_EVERY_SECONDARY = (1 << LIFE_FIRST_VECTOR) - 1,
+    LIFE_EVERY_VECTOR = ((1 << LIFE_VECTOR_INDEXES) - 1) << LIFE_FIRST_VECTOR,
 };
+
+static inline bool life_index_is_vector(unsigned index) {
+    return index >= LIFE_FIRST_VECTOR;
+}
 
 static inline unsigned life_index_key(unsigned index) {
     return index < LIFE_INDEXES ? index : LIFE_LOCAL;

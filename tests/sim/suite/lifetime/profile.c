@@ -5,6 +5,7 @@
 #include "core/json/json.h"
 #include "engine/system/system.h"
 #include "sim/suite/lifetime/act_encryption.h"
+#include "sim/suite/lifetime/vectors.h"
 #include "sim/suite/lifetime/world.h"
 #include "sim/suite/stream/feed.h"
 
@@ -17,8 +18,8 @@ enum {
 
 struct life_profile life_profile;
 
-static const char *const short_names[LIFE_ATTRIBUTES] = {"l",  "g",       "h",     "pk",
-                                                         "sk", "expires", "stamp", "body"};
+static const char *const short_names[LIFE_ATTRIBUTES] = {"l",       "g",     "h",    "pk",    "sk",
+                                                         "expires", "stamp", "body", "vector"};
 static struct tc_buf names[LIFE_ATTRIBUTES], json_names[LIFE_ATTRIBUTES];
 static char index_names[LIFE_ALL_INDEXES][LIFE_NAME_BYTES];
 
@@ -55,7 +56,8 @@ static void spell_names(struct tc_slice prefix) {
     for (unsigned i = 0; i < LIFE_ATTRIBUTES; i++)
         spell_attribute(i, prefix);
     for (unsigned i = 0; i < LIFE_ALL_INDEXES; i++) {
-        snprintf(index_names[i], LIFE_NAME_BYTES, "by-%s%u", short_names[life_index_key(i)], i);
+        const unsigned key = life_index_is_vector(i) ? LIFE_VECTOR : life_index_key(i);
+        snprintf(index_names[i], LIFE_NAME_BYTES, "by-%s%u", short_names[key], i);
         life_lengthen_name(index_names[i]);
     }
     feed_set_sort_key(life_attribute_name(LIFE_SORT_KEY));
@@ -102,6 +104,7 @@ void life_profile_draw(void) {
                 "bytes, format level %u",
                 p->long_names, p->odd_names, p->long_keys, p->zeros_in_keys, p->one_partition_key,
                 p->all_indexes, p->body_bytes_max, swarm->partition_bytes, p->first_level);
+    life_vectors_draw();
 }
 
 struct tc_slice life_attribute_name(unsigned attribute) {

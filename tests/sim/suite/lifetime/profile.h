@@ -15,6 +15,7 @@ enum {
     LIFE_EXPIRES,
     LIFE_STAMP,
     LIFE_BODY,
+    LIFE_VECTOR,
     LIFE_ATTRIBUTES,
 };
 
@@ -24,8 +25,9 @@ struct life_profile {
     bool long_keys;         /* some key values have the greatest length */
     bool zeros_in_keys;     /* those of the table consist of U+0000, which is escaped */
     bool one_partition_key; /* all items of a table share it */
-    bool all_indexes;       /* the first table has 5 local and 20 global indexes */
+    bool all_indexes;       /* the first table has the greatest number of indexes */
     uint32_t body_bytes_max;
+    uint32_t dimensions;  /* unless 0, items have vectors and tables are on-demand */
     uint32_t first_level; /* the format level until `tercet upgrade finalize` */
 };
 

@@ -55,8 +55,9 @@ static void build_insert(struct statement *s, const char *table) {
 }
 
 static void build_update(struct statement *s, const char *table) {
+    const unsigned count = life_profile.dimensions > 0 ? LIFE_ATTRIBUTES : LIFE_VECTOR;
     tc_buf_printf(&s->text, "UPDATE \"%s\"", table);
-    for (unsigned i = 0; i < LIFE_ATTRIBUTES; i++)
+    for (unsigned i = 0; i < count; i++)
         if (!life_item_has(s->item, i))
             add_name(s, " REMOVE ", i, '"');
         else if (i != LIFE_PARTITION_KEY && i != LIFE_SORT_KEY)

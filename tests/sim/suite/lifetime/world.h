@@ -127,6 +127,8 @@ void life_act_batch(void);
 void life_act_transact(void);
 /* Call this last, because the room for the body depends on the item's other attributes. */
 void life_sometimes_add_body(const struct life_table *t, uint32_t key, struct life_item *item);
+/* Write `count` different keys concurrently. */
+void life_write_keys(struct life_table *t, uint32_t count);
 /* Write about `count` log entries to the table. */
 void life_write_many(struct life_table *t, uint32_t count);
 /* Run one transaction that writes to t and, if there is one, to another table. Its items in t have
@@ -135,6 +137,8 @@ bool life_transact(struct life_table *t, int wrong);
 
 /* ---- act_widest.c */
 
+/* All indexes that a table can have now. */
+unsigned life_every_index(void);
 void life_act_widest_transaction(void);
 
 /* ---- act_upgrade.c */
@@ -160,6 +164,8 @@ void life_act_delete_table(void);
 void life_act_change_index(void);
 void life_act_enable_ttl(void);
 void life_act_check_table(void);
+/* Add the index, or drop it if the table has it. */
+void life_change_index(struct life_table *t, unsigned index);
 /* These three leave the model unchanged. The last one does not wait for the response. */
 void life_create_table(const char *name, unsigned indexes);
 void life_enable_ttl(const char *name);
