@@ -13,15 +13,13 @@
 #define NO_GLOBAL "Global table not found: Global table with name: '$' does not exist. " NO_2017
 
 static const struct api_unbuilt rows[] = {
-    {"CreateGlobalTable", API_OK, API_VALIDATION, NO_2017, &model_CreateGlobalTableInput},
-    {"DescribeGlobalTable", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
-     &model_DescribeGlobalTableInput},
-    {"DescribeGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
+    {"CreateGlobalTable", API_VALIDATION, NO_2017, &model_CreateGlobalTableInput},
+    {"DescribeGlobalTable", API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL, &model_DescribeGlobalTableInput},
+    {"DescribeGlobalTableSettings", API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_DescribeGlobalTableSettingsInput},
-    {"ListGlobalTables", API_OK, API_OK, "{\"GlobalTables\":[]}", &model_ListGlobalTablesInput},
-    {"UpdateGlobalTable", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
-     &model_UpdateGlobalTableInput},
-    {"UpdateGlobalTableSettings", API_OK, API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
+    {"ListGlobalTables", API_OK, "{\"GlobalTables\":[]}", &model_ListGlobalTablesInput},
+    {"UpdateGlobalTable", API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL, &model_UpdateGlobalTableInput},
+    {"UpdateGlobalTableSettings", API_GLOBAL_TABLE_NOT_FOUND, NO_GLOBAL,
      &model_UpdateGlobalTableSettingsInput},
 };
 
@@ -38,32 +36,11 @@ const char *api_unbuilt_summary(const struct api_unbuilt *u) {
     return api_error_name(u->error);
 }
 
-/* Extract NAME from arn:aws:dynamodb:REGION:ACCOUNT:table/NAME/..., or return a plain name
- * unchanged. */
-static struct tc_slice table_of(struct tc_slice resource) {
-    static const char mark[] = ":table/";
-    if (!tc_slice_has_prefix(resource, TC_SLICE_LIT("arn:")))
-        return resource;
-    const uint8_t *at = memmem(resource.data, resource.len, mark, sizeof mark - 1);
-    if (at == NULL)
-        return resource;
-    struct tc_slice rest = tc_slice_from(resource, (size_t)(at - resource.data) + sizeof mark - 1);
-    return tc_slice_cut(&rest, '/');
-}
-
-struct tc_slice api_unbuilt_table(const struct api_request *req) {
-    const struct api_unbuilt *u = api_unbuilt_find(req->op->name);
-    const struct api_unbuilt_input *in = req->input;
-    TC_ASSERT(u != NULL);
-    return u->no_table == API_OK ? TC_SLICE_EMPTY : table_of(in->resource);
-}
-
 static void expand_template(struct tc_buf *out, const char *text, const struct api_request *req) {
     const struct api_unbuilt_input *in = req->input;
-    bool table = api_unbuilt_find(req->op->name)->no_table != API_OK;
     for (const char *at = text; *at != '\0'; at++) {
         if (*at == '$')
-            tc_buf_append_slice(out, table ? table_of(in->resource) : in->resource);
+            tc_buf_append_slice(out, in->resource);
         else
             tc_buf_append_u8(out, (uint8_t)*at);
     }
@@ -81,12 +58,10 @@ static void complete_with_template(struct api_request *req, const char *text) {
     api_complete(req);
 }
 
-void api_unbuilt_respond(struct api_request *req, bool table_exists) {
+void api_unbuilt_respond(struct api_request *req) {
     const struct api_unbuilt *u = api_unbuilt_find(req->op->name);
     TC_ASSERT(u != NULL);
-    if (u->no_table != API_OK && !table_exists)
-        fail_with_template(req, u->no_table, "Requested resource not found: Table: $ not found");
-    else if (u->error != API_OK)
+    if (u->error != API_OK)
         fail_with_template(req, u->error, u->text);
     else
         complete_with_template(req, u->text);

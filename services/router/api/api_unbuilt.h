@@ -26,11 +26,8 @@ struct api_unbuilt_input {
 
 struct api_unbuilt {
     const char *name;
-    /* The error if the table does not exist; API_OK if no table is looked up. */
-    enum api_error no_table;
     enum api_error error; /* if API_OK, `text` is the response body */
-    /* The error message or response body. '$' is replaced by the table name if a table is looked
-     * up, and by the resource otherwise. */
+    /* The error message or response body. '$' is replaced by the resource. */
     const char *text;
     const struct api_shape *shape;
 };
@@ -39,9 +36,7 @@ struct api_unbuilt {
 const struct api_unbuilt *api_unbuilt_find(const char *op_name);
 /* Return a short description of the response, for the documentation. */
 const char *api_unbuilt_summary(const struct api_unbuilt *u);
-/* Return the name of the table to look up before responding, or an empty slice. */
-struct tc_slice api_unbuilt_table(const struct api_request *req);
-/* Complete the request, given the result of the table lookup. */
-void api_unbuilt_respond(struct api_request *req, bool table_exists);
+/* Complete the request. */
+void api_unbuilt_respond(struct api_request *req);
 
 #endif

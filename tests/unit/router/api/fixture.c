@@ -72,7 +72,7 @@ static void execute_fake(void *user, struct api_request *req) {
                  "The operation %s is not supported by this version of Tercet.", req->op->name);
         return;
     case API_OP_UNBUILT:
-        api_unbuilt_respond(req, /* table_exists= */ true);
+        api_unbuilt_respond(req);
         return;
     default:
         api_fail(req, API_RESOURCE_NOT_FOUND, "Requested resource not found");
