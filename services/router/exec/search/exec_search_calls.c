@@ -21,8 +21,9 @@ enum {
 struct search_span {
     struct search_span *next;
     struct tc_buf start;
-    struct tc_buf end; /* exclusive; empty: unbounded */
-    bool has_crossed;  /* the span has turned out to be longer than one partition */
+    struct tc_buf end;   /* exclusive; empty: unbounded */
+    bool is_at_boundary; /* another partition of the range ends at `start` */
+    bool is_probing;     /* the call searches no keys, and only makes the route known */
     struct route_call call;
 };
 
@@ -51,31 +52,31 @@ static bool is_inside(const struct search_span *span, struct tc_slice bound) {
            (span->end.len == 0 || tc_slice_cmp(bound, tc_buf_slice(&span->end)) < 0);
 }
 
-/* The prefix is followed by the hash of the item's key, so rows are spread evenly over these. */
-static uint64_t position_of(const struct exec_search *s, const struct tc_buf *key) {
-    uint64_t position = 0;
-    for (size_t i = s->prefix.len; i < s->prefix.len + sizeof position; i++)
-        position = position << 8 | (i < key->len ? key->data[i] : 0);
-    return position;
+static uint64_t hash_of(const struct tc_buf *key) {
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof hash; i++)
+        hash = hash << 8 | (i < key->len ? key->data[i] : 0);
+    return hash;
 }
 
-static void append_middle(const struct exec_search *s, const struct search_span *span,
-                          struct tc_buf *out) {
-    const uint64_t end = span->end.len > s->prefix.len ? position_of(s, &span->end) : UINT64_MAX;
-    const uint64_t middle = position_of(s, &span->start) / 2 + end / 2;
-    tc_buf_append_slice(out, tc_buf_slice(&s->prefix));
-    for (int shift = 56; shift >= 0; shift -= 8)
-        tc_buf_append_u8(out, (uint8_t)(middle >> shift));
+static uint64_t middle_hash(const struct search_span *span) {
+    return hash_of(&span->start) / 2 + (span->end.len > 0 ? hash_of(&span->end) : UINT64_MAX) / 2;
 }
 
-/* Leave the keys after the span's first partition to another call. Without cached routes, halve the
- * span while there is room for more calls, so that their number doubles with each round trip. */
+/* Leave the keys after the span's first partition to another call.
+ *
+ * Without cached routes, that would have to wait for the reply. A span of hashes is halved instead,
+ * which doubles the calls with each round trip. The keys of one HASH value have no known middle, so
+ * a probe finds their next partition. */
 static void divide_span(struct exec_search *s, struct search_span *span) {
     struct tc_buf bound = {0};
-    if (!route_partition_end(s->op->exec->route, s->index.def->table_id, tc_buf_slice(&span->start),
-                             &bound) &&
-        span->has_crossed && s->waiting == NULL && s->running < s->running_max)
-        append_middle(s, span, &bound);
+    const bool is_cached = route_partition_end(s->op->exec->route, s->index.def->table_id,
+                                               tc_buf_slice(&span->start), &bound);
+    const bool explores =
+        !is_cached && span->is_at_boundary && s->waiting == NULL && s->running < s->running_max;
+    span->is_probing = explores && s->prefix.len > 0 && !span->is_probing;
+    if (explores && s->prefix.len == 0)
+        tc_buf_append_u64be(&bound, middle_hash(span));
     if (!is_inside(span, tc_buf_slice(&bound))) {
         tc_buf_deinit(&bound);
         return;
@@ -83,6 +84,7 @@ static void divide_span(struct exec_search *s, struct search_span *span) {
     struct search_span *rest = tc_calloc(1, sizeof *rest);
     tc_buf_set(&rest->start, tc_buf_slice(&bound));
     rest->end = span->end;
+    rest->is_at_boundary = is_cached;
     span->end = bound;
     push_span(s, rest);
 }
@@ -168,9 +170,11 @@ static void span_done(struct route_call *c, tc_err err, const ProtobufCMessage *
     s->running--;
     if (s->err == TC_OK)
         s->err = err == TC_OK ? add_reply(s, reply) : err;
-    if (is_inside(span, reached)) {
+    if (span->is_probing) {
+        push_span(s, span);
+    } else if (is_inside(span, reached)) {
         tc_buf_set(&span->start, reached);
-        span->has_crossed = !reply->more;
+        span->is_at_boundary = !reply->more;
         push_span(s, span);
     } else {
         free_span(span);
@@ -195,7 +199,7 @@ static void send_span(struct exec_search *s, struct search_span *span) {
     };
     tercet__pb__range_request__init(r);
     r->start = exec__pb(&span->start);
-    r->end = exec__pb(&span->end);
+    r->end = exec__pb(span->is_probing ? &span->start : &span->end);
     r->limit = (uint32_t)s->hits.limit;
     r->projection = exec__pb(&op->programs.projection);
     r->accepts_position = true;
