@@ -27,7 +27,8 @@ static void print_statement(const struct json_node *s) {
 
 static void print_key(const struct json_node *key) {
     const struct json_node *values = member(key, "Values");
-    PRINT("  %.*s %s", TEXT(key, "Key"), values->first ? "= " : "is absent");
+    const char *if_none = member(key, "AnyValue")->raw.len > 0 ? "may have any value" : "is absent";
+    PRINT("  %.*s %s", TEXT(key, "Key"), values->first ? "= " : if_none);
     for (const struct json_node *v = values->first; v; v = v->next)
         PRINT("%.*s%s", TC_SLICE_ARGS(v->raw), v->next ? ", " : "");
     putchar('\n');

@@ -106,6 +106,8 @@ static void put_statement(struct tc_buf *out, const struct iam__finding *f, cons
 static void put_key(struct tc_buf *out, const struct iam_context_key *key) {
     json_add_object(out, NULL);
     json_add_string(out, "Key", key->name);
+    if (key->values.items == &policy_any_value)
+        json_add_bool(out, "AnyValue", true);
     tc_buf_append_str(out, ",\"Values\":[");
     for (size_t i = 0; i < key->values.count; i++)
         json_add_string(out, NULL, key->values.items[i]);

@@ -8,7 +8,7 @@
  *    "PolicyType": the type of the deciding policy, or of the policies that lack an Allow,
  *    "Statements": [{"PolicyType", "Policy", "Number", "Sid", "Line", "Effect", "Text",
  *                    "Result": "decides", "matches", or the reason why it does not match}],
- *    "Context": [{"Key", "Values"}],
+ *    "Context": [{"Key", "Values", "AnyValue" (only if true; see policy_any_value)}],
  *    "Warnings": [{"Policy", "Message"}]}
  *
  * Statements has those that cover the action, and Context has the keys that they looked up. The
