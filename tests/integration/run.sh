@@ -15,11 +15,12 @@ jobs=${TERCET_TEST_JOBS:-3}
 export TERCET_BIN=$build/bin TERCET_JS=$build/js
 # Short intervals, because tests wait for the archive and for ItemCount.
 export TERCET_SEGMENT_AGE_MS=3000 TERCET_BUNDLE_WAIT_MS=100 TERCET_COUNT_INTERVAL_MS=3000
-# The file lists every needed package. amazon-ion would also pull in NumPy, for a part that is not used.
+# The file lists every needed package. amazon-ion would pull in more, for a part that is not used.
 PIP_NO_DEPS=1 ./venv.sh "$build/venv" requirements.txt
 
 # The slowest files come first in each list, so that none of them is left running alone at the end.
-api=(test_{indexes,released,vector_tables,restore,streams,tables,transact,bad_input,items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
+api=(test_{indexes,vector_search,released,vector_tables,restore,streams,tables,transact,bad_input}.py
+  test_{items,batch,reads,limits,legacy,recorded,model,http,collections,units}.py)
 slow=(test_{heal,migrate,archive_copy,backup_api,replicator,recover_transactions,operator,triggers,authorization,every_operation}.py)
 mapfile -t release_only < <(grep -v '^#' release_only.txt)
 own_steps=(test_{kubernetes_tokens,real_key_services}.py) # ./dev test tokens keys

@@ -2,7 +2,7 @@
  * its text. A compiled program must pass expr_check and produce valid items. A failed compilation
  * must give a message and leave no output. */
 #include "base/assert.h"
-#include "core/expr/expr.h"
+#include "core/expr/expr_vector.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
@@ -80,6 +80,29 @@ static void compile_key(struct fixture *f, struct tc_slice text) {
     TC_ASSERT((err == TC_OK) == (range.hash[0].len > 0));
 }
 
+/* The router relies on this form when it translates a search condition. */
+static void check_search_tree(struct fixture *f, const struct expr_node *node) {
+    for (const struct expr_node *child = node->first; child; child = child->next) {
+        if (expr_is_test(node))
+            TC_ASSERT(child->op == (child == node->first ? OP_PATH : OP_VALUE));
+        else
+            check_search_tree(f, child);
+    }
+    TC_ASSERT(node->op <= OP_NOT_EXISTS && node->last->next == NULL);
+    TC_ASSERT(node->count >= 2 || (node->op != OP_AND && node->op != OP_OR));
+    if (expr_is_test(node))
+        TC_IGNORE(expr_check_search_test(node, ITEM_S, &f->diag));
+}
+
+static void parse_search(struct fixture *f, struct tc_slice text) {
+    const struct expr_node *root, *hash;
+    if (expr_parse_search_condition(text, &f->ctx, &root, &f->diag) != TC_OK)
+        return;
+    check_search_tree(f, root);
+    if (expr_find_search_hash(root, TC_SLICE_LIT("k"), &hash, &f->diag) == TC_OK)
+        TC_ASSERT(hash->op == OP_EQ);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     if (len == 0)
         return 0;
@@ -94,6 +117,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     } else {
         TC_ASSERT(f.program.len == 0 && f.diag.len > 0);
     }
+    parse_search(&f, text);
     fixture_deinit(&f);
     return 0;
 }

@@ -31,6 +31,12 @@ enum {
 #define INDEX(name, keys)                                                                          \
     "{\"IndexName\":\"" name "\",\"KeySchema\":[" keys                                             \
     "],\"Projection\":{\"ProjectionType\":\"ALL\"}}"
+#define ELEMENT(name, type)                                                                        \
+    "{\"AttributeName\":\"" name "\",\"SearchSchemaElementType\":\"" type "\"}"
+#define VECTOR_INDEX(name, type_of_g)                                                              \
+    "{\"IndexName\":\"" name "\",\"VectorAttribute\":{\"AttributeName\":\"v\"},\"Dimensions\":1,"  \
+    "\"DistanceFunction\":\"DOT_PRODUCT\",\"Projection\":{\"ProjectionType\":\"ALL\"},"            \
+    "\"SearchSchema\":[" ELEMENT("g", type_of_g) "," ELEMENT("n", "INLINE_FILTER") "]}"
 #define TABLE(name, attributes, indexes)                                                           \
     "{\"TableName\":\"" name                                                                       \
     "\",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[" KEY("pk", "HASH") "," KEY(            \
@@ -57,6 +63,8 @@ static const char *const setup[][2] = {
     {"CreateTable", TABLE("plain", "", "")},
     {"CreateTable", TABLE("indexed", "," ATTRIBUTE("g", "S") "," ATTRIBUTE("n", "N"),
         ",\"StreamSpecification\":{\"StreamEnabled\":true,\"StreamViewType\":\"OLD_IMAGE\"}"
+        ",\"VectorIndexes\":[" VECTOR_INDEX("hashed", "HASH") ","
+        VECTOR_INDEX("whole", "INLINE_FILTER") "]"
         ",\"LocalSecondaryIndexes\":[" INDEX("local", KEY("pk", "HASH") "," KEY("g", "RANGE")) "]"
         ",\"GlobalSecondaryIndexes\":[" INDEX("global", KEY("g", "HASH")) ","
         INDEX("composite", KEY("g", "HASH") "," KEY("sk", "RANGE") "," KEY("n", "RANGE")) "]")},
@@ -67,6 +75,7 @@ static const char *const setup[][2] = {
     {"UpdateContinuousBackups", "{\"TableName\":\"indexed\","
         "\"PointInTimeRecoverySpecification\":{\"PointInTimeRecoveryEnabled\":true}}"},
     {"PutItem", "{\"TableName\":\"indexed\",\"Item\":{\"pk\":{\"S\":\"s\"},\"sk\":{\"S\":\"s\"},"
+        "\"v\":{\"L\":[{\"N\":\"0.1\"}]},"
         "\"g\":{\"S\":\"s\"},\"n\":{\"N\":\"1\"},\"a\":{\"L\":[{\"M\":{}}]},\"b\":{\"N\":\"1\"}}}"},
 };
 /* clang-format on */
@@ -224,6 +233,7 @@ static void serve_all(struct api *api, struct tc_slice input) {
                                         tc_slice_str(scaling_setup[i][1]), &with_arn);
         TC_ASSERT(status == 200);
     }
+    node_settle();
     tc_buf_clear(&with_arn);
     if (input.len % 2 == 1)
         become_user();

@@ -103,6 +103,8 @@ static void write_string(struct generator *g, const struct api_field *f) {
         gen_string(g, "created", /* unique= */ false);
     else if (strstr(f->name, "TableName"))
         gen_string(g, table_name(g), /* unique= */ false);
+    else if (is_named(f, "IndexName") && strcmp(g->op, "SearchVectors") == 0 && !gen_chance(g, 16))
+        gen_string(g, gen_chance(g, 2) ? "hashed" : "whole", /* unique= */ false);
     else if (is_named(f, "IndexName"))
         gen_string(g, indexes[gen_pick(g, COUNT_OF(indexes))], /* unique= */ true);
     else if (is_named(f, "AttributeName"))
@@ -177,6 +179,8 @@ static void write_element(struct generator *g, const void *field) {
         write_string(g, f);
     else if (f->kind == API_KIND_STRING_LIST)
         gen_string(g, "a", /* unique= */ true);
+    else if (is_named(f, "SearchVector"))
+        gen_key_value(g, "n");
     else if (f->kind == API_KIND_VALUE_LIST)
         gen_value(g);
     else if (f->kind == API_KIND_ITEM_LIST)
@@ -249,6 +253,7 @@ static bool is_present(struct generator *g, const struct api_field *f, bool lega
     if (is_among(f, " UpdateExpression KeyConditionExpression AttributeUpdates KeyConditions "
                     "AttributeValueList Value BillingMode KeySchema AttributeDefinitions "
                     "ProjectionType SourceTableName UseLatestRestorableTime "
+                    "SearchConditionExpression "
                     "TargetTrackingScalingPolicyConfiguration PredefinedMetricSpecification "))
         return !gen_chance(g, 8);
     return gen_chance(g, 5);

@@ -7,8 +7,8 @@ enum {
     TERMS_MAX = 1000, /* of one list: far beyond the 4 KB of an expression */
 };
 
-/* In a template, P stands for a path, V for any value, K for a key value and C for a condition.
- * Keywords are in lower case. */
+/* In a template, P stands for a path, V for any value, K for a key value, N for a number and C for
+ * a condition. Keywords are in lower case. */
 static void expand_template(struct generator *g, const char *template, unsigned level);
 
 /* Move what was written since start into a placeholder map, and write its token instead. */
@@ -32,15 +32,15 @@ static void write_path(struct generator *g) {
 }
 
 /* A value that is used many times makes a program much larger than its request. */
-static void write_operand(struct generator *g, bool key) {
+static void write_operand(struct generator *g, char letter) {
     const size_t start = g->out.len;
     if (g->values.len > 0 && gen_chance(g, 4)) {
         const uint8_t *token = g->values.data + 1, *end = memchr(token, '"', g->values.len - 1);
         tc_buf_append(&g->out, token, (size_t)(end - token));
         return;
     }
-    if (key)
-        gen_key_value(g, "pk");
+    if (letter != 'V')
+        gen_key_value(g, letter == 'N' ? "n" : "pk");
     else
         gen_value(g);
     bind_placeholder(g, &g->values, ':', start);
@@ -82,8 +82,8 @@ static void expand_template(struct generator *g, const char *template, unsigned 
     for (const char *c = template; *c; c++) {
         if (*c == 'P')
             write_path(g);
-        else if (*c == 'V' || *c == 'K')
-            write_operand(g, *c == 'K');
+        else if (*c == 'V' || *c == 'K' || *c == 'N')
+            write_operand(g, *c);
         else if (*c == 'C')
             write_condition(g, level);
         else if (*c == 'L')
@@ -126,6 +126,14 @@ static void nested_condition(struct generator *g) {
         gen_put(g, ")");
 }
 
+static void write_search_condition(struct generator *g) {
+    static const char *const tests[] = {"n between N and N",       "N < n", "g <> K", "g in (L)",
+                                        "not attribute_exists(n)", "C"};
+    expand_template(g, "g = K and (", 0);
+    join_terms(g, tests[gen_pick(g, COUNT_OF(tests))], " or ", 0);
+    gen_put(g, ")");
+}
+
 void gen_expression(struct generator *g, const char *parameter) {
     static const char *const key_conditions[] = {"pk = K",
                                                  "pk = K and sk > K",
@@ -142,6 +150,10 @@ void gen_expression(struct generator *g, const char *parameter) {
     gen_put(g, "\"");
     if (strcmp(parameter, "UpdateExpression") == 0)
         write_update(g);
+    else if (strcmp(parameter, "SearchConditionExpression") == 0 && !gen_chance(g, 8))
+        write_search_condition(g);
+    else if (strcmp(g->op, "SearchVectors") == 0 && !gen_chance(g, 2))
+        expand_template(g, gen_chance(g, 2) ? "v[0],P" : "v,P", 0);
     else if (strcmp(parameter, "ProjectionExpression") == 0)
         join_terms(g, "P", ",", 0);
     else if (strcmp(parameter, "KeyConditionExpression") == 0)

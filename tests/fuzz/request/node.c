@@ -13,6 +13,7 @@
 
 enum {
     STEP_NS = 20 * 1000 * 1000,
+    SETTLE_NS = 50 * STEP_NS,
     STEPS_MAX = 10000, /* of one run; deadlines end every call much earlier */
     RETRIES_MAX = 200,
 };
@@ -240,8 +241,8 @@ static bool run_effects(void) {
     return any;
 }
 
-void node_run(void) {
-    for (int steps = 0; !tc_list_empty(&node.pending); steps++) {
+static void run_until(uint64_t end_ns) {
+    for (int steps = 0; node.clock.now_ns < end_ns || !tc_list_empty(&node.pending); steps++) {
         bool sent = send_due(), wrote = run_disk(), replied = run_effects();
         TC_ASSERT(steps < STEPS_MAX && !store_failed(node.store));
         if (sent || wrote || replied)
@@ -249,6 +250,14 @@ void node_run(void) {
         node.clock.now_ns += STEP_NS;
         store_tick(node.store);
     }
+}
+
+void node_run(void) {
+    run_until(0);
+}
+
+void node_settle(void) {
+    run_until(node.clock.now_ns + SETTLE_NS);
 }
 
 /* ---- setup */

@@ -11,6 +11,8 @@ void node_open(void);
 void node_close(void);
 /* Run until every call has completed. */
 void node_run(void);
+/* Also let some time pass, so that earlier writes reach the global indexes. */
+void node_settle(void);
 /* The group has the id of its table. */
 void node_create_group(uint64_t table_id, struct tc_slice schema);
 void node_call(struct route_call *c, uint64_t delay_ns);

@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import botocore.exceptions
 import pytest
 
+import test_vector_search as vectors
 from conftest import BIN, count_rows, start
 from waiting import wait_for
 
@@ -442,6 +443,25 @@ def test_an_index_lags_until_the_lag_is_removed(mode, db):
         remove()
         assert len(db.execute_statement(Statement="SELECT * FROM sessions.\"by-g\" WHERE g = 'g'")["Items"]) == sk + 1
         assert post(mode, "ListFaults")["Tables"] == []
+
+
+def test_a_search_is_current_unless_it_has_faults(mode, db, add):
+    name = vectors.create(mode, "points", [vectors.definition("EUCLIDEAN", 1)], []).name
+    table = vectors.Table(db, name)
+    for n in range(10):
+        db.transact_write_items(TransactItems=[{"Put": {"TableName": "one", "Item": item(n)}}, {"Put": {"TableName": name, "Item": vectors.point(n, [n])}}])
+        assert len(table.search([0])) == n + 1
+    post(mode, "SetIndexLag", TableName=name, DelayMs=HOUR_MS)
+    db.put_item(TableName=name, Item=vectors.point(10, [10]))
+    assert len(table.search([0])) == 10
+    post(mode, "SetIndexLag", TableName=name, DelayMs=0)
+    add("Throttle", Operation="SearchVectors", Count=1)
+    reason, = failure(table.search, vector=[0])["throttlingReasons"]
+    assert reason["reason"] == "IndexReadKeyRangeThroughputExceeded" and reason["resource"].endswith("/index/EUCLIDEAN")
+    add("Latency", DelayMs=1)
+    assert len(table.search([0])) == 11
+    assert fired(mode) == [1, 1]
+    db.delete_table(TableName=name)
 
 
 def test_a_short_lag_passes_and_a_reset_ends_a_long_one(mode, db):
