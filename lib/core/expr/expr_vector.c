@@ -59,6 +59,7 @@ static tc_err check_form(struct expr_parser *p, struct expr_node *test) {
     if (test->op > OP_NOT_EXISTS)
         return expr__fail_about(p, NOT_ALLOWED, expr__op_text(test->op));
     put_attribute_first(test);
+    TC_ASSERT(test->first != NULL);
     for (const struct expr_node *o = test->first; o; o = o->next) {
         if (o->op != OP_PATH && o->op != OP_VALUE)
             return expr__fail_about(p, NOT_ALLOWED, expr__op_text(o->op));

@@ -53,7 +53,7 @@ static unsigned row_at(struct tc_slice key) {
     if (!tc_slice_has_prefix(key, tc_slice_str(world.is.prefix)))
         return ROWS;
     key = tc_slice_from(key, strlen(world.is.prefix));
-    return key.len == 0 ? 0 : key.data[0] * 256u + key.data[1] + (key.len > 2);
+    return key.len < 2 || key.data == NULL ? 0 : key.data[0] * 256u + key.data[1] + (key.len > 2);
 }
 
 /* The key after the last row is empty. */
