@@ -23,7 +23,5 @@ enum {
 bool index_vector_check(struct item_value list, uint32_t dimensions, struct index_fault *ret_fault);
 /* Append the packed form of a list that has passed index_vector_check. */
 void index_vector_pack(struct item_value list, struct tc_buf *out);
-/* Return true if the index projects its vector attribute, so that a search may return it. */
-bool index_vector_is_projected(const struct index_schema *s, const struct index_def *def);
 
 #endif

@@ -49,10 +49,3 @@ void index_vector_pack(struct item_value list, struct tc_buf *out) {
         memcpy(to + i * sizeof element, &element, sizeof element);
     }
 }
-
-bool index_vector_is_projected(const struct index_schema *s, const struct index_def *def) {
-    for (size_t i = 0; i < def->attribute_count; i++)
-        if (tc_slice_eq(s->attributes[def->attribute_at + i], def->vector.attribute))
-            return true;
-    return def->projection == INDEX_ALL;
-}

@@ -235,7 +235,7 @@ def test_projections(products: Table) -> None:
     assert item(ProjectionExpression="v.x") == item(ProjectionExpression="x") == {}
     assert item(IndexName="DOT_PRODUCT", ProjectionExpression="v, notes").keys() == {"v"}
     assert item(**by_shop).keys() == {"pk", "shop", "brand", "price"}
-    assert item(**by_shop, ProjectionExpression="pk, v, notes").keys() == {"pk"}
+    assert item(**by_shop, ProjectionExpression="pk, v, notes").keys() == {"pk", "v"}
 
 
 def test_capacity_and_metrics(cluster: Cluster, products: Table) -> None:

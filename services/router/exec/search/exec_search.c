@@ -49,8 +49,7 @@ static bool plan_search(struct exec_search *s) {
     if (!find_index(s) || !check_dimensions(s) || exec__search_compile(s) != TC_OK)
         return false;
     s->request.vector = proto_bytes(s->in->vector);
-    s->request.wants_vectors = expr_touches(projection, s->index.def->vector.attribute) &&
-                               index_vector_is_projected(&s->index.schema, s->index.def);
+    s->request.wants_vectors = expr_touches(projection, s->index.def->vector.attribute);
     exec__checksum_input(s->op, tc_buf_slice(&s->prefix));
     return true;
 }
