@@ -36,6 +36,7 @@
 
 enum {
     ROUTE_ATTEMPT_MS = 2000,
+    ROUTE_INDEXES_AGE_MS = 1000, /* shorter than the backfill of a single item */
     ROUTE_RECORD_AGE_MS = 3000,
     ROUTE_IDLE_RECORD_AGE_MS = 30000,
     ROUTE_TABLES_MAX = 65536,      /* cached tables */
@@ -94,6 +95,7 @@ struct route_find {
      * ROUTE_IDLE_RECORD_AGE_MS. If this is set, or the table has a resource policy, the limit is
      * ROUTE_RECORD_AGE_MS. The find still returns the cached record if memds cannot supply one. */
     bool wants_recent;
+    bool wants_all_indexes; /* likewise, with ROUTE_INDEXES_AGE_MS */
     void (*done)(struct route_find *f, tc_err err, struct route_table *table);
     void *user;
     struct tracing *trace;   /* receives a span if the find has to wait; may be NULL */

@@ -38,7 +38,9 @@ bool route__table_satisfies(const struct route *r, const struct route_table *t,
     if (route__table_is_changing(t))
         return false;
     const bool decides_access = f->wants_recent || schema_has_policy(t->descriptor);
-    const uint64_t age_ms_max = decides_access ? ROUTE_RECORD_AGE_MS : ROUTE_IDLE_RECORD_AGE_MS;
+    const uint64_t age_ms_max = f->wants_all_indexes ? ROUTE_INDEXES_AGE_MS
+                                : decides_access     ? ROUTE_RECORD_AGE_MS
+                                                     : ROUTE_IDLE_RECORD_AGE_MS;
     return is_within(t->refreshed_ns, age_ms_max) || is_memds_failing(r);
 }
 

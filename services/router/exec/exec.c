@@ -55,6 +55,8 @@ void exec__route_call(const struct exec_op *op, struct route_call *call) {
 }
 
 void exec__route_find(struct exec_op *op) {
+    /* Only the router can reject a whole batch for an item that violates an index. */
+    op->find.wants_all_indexes = op->req->op->op == API_OP_BATCH_WRITE_ITEM;
     op->find.trace = op->req->trace;
     route_find(op->exec->route, &op->find);
 }

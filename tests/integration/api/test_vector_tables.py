@@ -223,6 +223,17 @@ def test_an_invalid_write_changes_nothing(db: Any, shared: str, name: str, value
     assert count_rows(db, shared) == 0
 
 
+def test_an_idle_router_checks_a_batch_against_a_new_index(cluster: Cluster) -> None:
+    db, idle = cluster.client(0), cluster.client(1)
+    table = make(db, "unseen", {"pk": "S"}, keys("pk"))
+    idle.put_item(TableName=table, Item=point("old", 1, 1))
+    db.update_table(TableName=table, VectorIndexUpdates=[{"Create": vector_index()}])
+    settled(db, table)
+    batch = {table: [{"PutRequest": {"Item": item}} for item in (point("good", 1, 2), point("bad", 1))]}
+    assert refusal(idle.batch_write_item, RequestItems=batch)[0] == "ValidationException"
+    assert "Item" not in db.get_item(TableName=table, Key={"pk": {"S": "good"}}, ConsistentRead=True)
+
+
 def long(*parts: object) -> str:
     return "-".join(map(str, parts)).ljust(255, "_")
 
