@@ -118,18 +118,24 @@ static struct tc_slice response_member(const struct client_call *call, const cha
 
 /* ---- describing */
 
-/* A table of this process must be ACTIVE, because more changes follow. */
-static bool is_usable(const struct job *j) {
-    const struct tc_slice table = tc_buf_slice(&j->description);
+static bool are_usable(struct tc_slice indexes) {
     struct tc_arena arena = {0};
-    bool ok = has_text(table, "TableStatus", "ACTIVE") ||
-              (!j->is_created && has_text(table, "TableStatus", "UPDATING"));
-    struct json_cursor c = json_view_open(json_view_get(table, "GlobalSecondaryIndexes"), &arena);
+    bool ok = true;
+    struct json_cursor c = json_view_open(indexes, &arena);
     while (ok && json_view_next(&c))
         ok = has_text(c.value, "IndexStatus", "ACTIVE") ||
              has_text(c.value, "IndexStatus", "UPDATING");
     tc_arena_deinit(&arena);
     return ok;
+}
+
+/* A table of this process must be ACTIVE, because more changes follow. */
+static bool is_usable(const struct job *j) {
+    const struct tc_slice table = tc_buf_slice(&j->description);
+    return (has_text(table, "TableStatus", "ACTIVE") ||
+            (!j->is_created && has_text(table, "TableStatus", "UPDATING"))) &&
+           are_usable(json_view_get(table, "GlobalSecondaryIndexes")) &&
+           are_usable(json_view_get(table, "VectorIndexes"));
 }
 
 /* Describe the tables for which DescribeTable is queued, until each is usable or does not exist. */

@@ -7,7 +7,7 @@
 #define SAME_IN_API                                                                                \
     "AttributeDefinitions, BillingMode, DeletionProtectionEnabled, IndexName, KeySchema, "         \
     "LocalSecondaryIndexes, OnDemandThroughput, Projection, ProvisionedThroughput, TableClass, "   \
-    "Tags, WarmThroughput"
+    "Tags, VectorIndexes, WarmThroughput"
 
 struct template_call *template__add_call(struct template_resolver *r, struct template_table *table,
                                          const char *operation, const struct doc *request) {

@@ -5,7 +5,11 @@
 
 #include "base/sort.h"
 
-static const char *const INDEX_LISTS[] = {"GlobalSecondaryIndexes", "LocalSecondaryIndexes"};
+static const struct {
+    const char *member, *kind;
+} INDEX_LISTS[] = {{"GlobalSecondaryIndexes", "global"},
+                   {"LocalSecondaryIndexes", "local"},
+                   {"VectorIndexes", "vector"}};
 
 static const struct doc *find_named(const struct doc *list, const char *key, const char *name) {
     DOC_EACH(m, list) {
@@ -20,21 +24,33 @@ static int by_text(const void *a, const void *b) {
                   ((const struct doc_member *)b)->value->text);
 }
 
+static int by_attribute(const void *a, const void *b) {
+    return strcmp(doc_get_text(((const struct doc_member *)a)->value, "AttributeName"),
+                  doc_get_text(((const struct doc_member *)b)->value, "AttributeName"));
+}
+
 /* `owner` is the table, one of its indexes, or NULL. */
 static const char *describe_keys(struct tc_arena *a, const struct doc *table,
                                  const struct doc *owner) {
-    const struct doc *keys = doc_get(owner, "KeySchema"),
+    const struct doc *vector = doc_get(owner, "VectorAttribute");
+    const struct doc *keys = doc_get(owner, vector ? "SearchSchema" : "KeySchema"),
                      *projection = doc_get(owner, "Projection");
     const struct doc *projected = doc_get(projection, "NonKeyAttributes");
     struct tc_buf out = {0};
     if (owner == NULL)
         return "absent";
+    if (vector)
+        tc_buf_printf(&out, "%s (%s dimensions, %s)", doc_get_text(vector, "AttributeName"),
+                      doc_get_text(owner, "Dimensions"), doc_get_text(owner, "DistanceFunction"));
+    if (vector && keys)
+        tc_sort(keys->members, keys->count, sizeof *keys->members, by_attribute);
     DOC_EACH(m, keys) {
         const char *name = doc_get_text(m->value, "AttributeName");
         const struct doc *definition =
             find_named(doc_get(table, "AttributeDefinitions"), "AttributeName", name);
         tc_buf_printf(&out, "%s%s (%s, %s)", out.len ? ", " : "", name,
-                      doc_get_text(definition, "AttributeType"), doc_get_text(m->value, "KeyType"));
+                      doc_get_text(definition, "AttributeType"),
+                      doc_get_text(m->value, vector ? "SearchSchemaElementType" : "KeyType"));
     }
     if (projection)
         tc_buf_printf(&out, " projecting %s", doc_get_text(projection, "ProjectionType"));
@@ -69,12 +85,14 @@ static bool differs(struct tc_buf *why, const char *what, const char *found, con
 static bool indexes_differ(struct tc_arena *a, const struct doc *found, const struct doc *wanted,
                            const struct doc *owner, struct tc_buf *why) {
     for (size_t i = 0; i < sizeof INDEX_LISTS / sizeof *INDEX_LISTS; i++) {
-        const struct doc *list = doc_get(owner, INDEX_LISTS[i]);
+        const struct doc *list = doc_get(owner, INDEX_LISTS[i].member);
         DOC_EACH(m, list) {
             const char *name = doc_get_text(m->value, "IndexName");
-            const struct doc *f = find_named(doc_get(found, INDEX_LISTS[i]), "IndexName", name);
-            const struct doc *w = find_named(doc_get(wanted, INDEX_LISTS[i]), "IndexName", name);
-            if (differs(why, doc_format(a, "the %s index %s", i ? "local" : "global", name),
+            const struct doc *f =
+                find_named(doc_get(found, INDEX_LISTS[i].member), "IndexName", name);
+            const struct doc *w =
+                find_named(doc_get(wanted, INDEX_LISTS[i].member), "IndexName", name);
+            if (differs(why, doc_format(a, "the %s index %s", INDEX_LISTS[i].kind, name),
                         describe_keys(a, found, f), describe_keys(a, wanted, w)))
                 return true;
         }

@@ -5,7 +5,7 @@
     "AttributeDefinitions, BillingMode, ContributorInsightsSpecification, "                        \
     "DeletionProtectionEnabled, IndexName, KeySchema, KinesisStreamSpecification, "                \
     "LocalSecondaryIndexes, PointInTimeRecoverySpecification, Projection, ResourcePolicy, "        \
-    "TableClass, Tags, TimeToLiveSpecification, WarmThroughput"
+    "TableClass, Tags, TimeToLiveSpecification, VectorIndexes, WarmThroughput"
 
 /* The settings of a table or an index: those of all replicas, and those of the chosen one. */
 struct settings {

@@ -65,6 +65,14 @@ SHAPE(TTL, FIELD("AttributeName", TEXT, 0), FIELD("Enabled", BOOLEAN, REQUIRED))
     NESTED("Projection", REQUIRED, PROJECTION)
 SHAPE(LOCAL_INDEX, INDEX_FIELDS);
 
+SHAPE(VECTOR_ATTRIBUTE, FIELD("AttributeName", TEXT, REQUIRED));
+SHAPE(SEARCH_ELEMENT, FIELD("AttributeName", TEXT, REQUIRED),
+      CHOICE("SearchSchemaElementType", REQUIRED, "HASH, INLINE_FILTER"));
+SHAPE(VECTOR_INDEX, FIELD("IndexName", TEXT, REQUIRED),
+      NESTED("VectorAttribute", REQUIRED, VECTOR_ATTRIBUTE), FIELD("Dimensions", INTEGER, REQUIRED),
+      CHOICE("DistanceFunction", REQUIRED, "COSINE, DOT_PRODUCT, EUCLIDEAN"),
+      NESTED("SearchSchema", LIST, SEARCH_ELEMENT), NESTED("Projection", REQUIRED, PROJECTION));
+
 /* template__table_name has checked the name. */
 #define TABLE_FIELDS                                                                               \
     FIELD("TableName", UNCHECKED, 0),                                                              \
@@ -74,7 +82,7 @@ SHAPE(LOCAL_INDEX, INDEX_FIELDS);
     NESTED("LocalSecondaryIndexes", LIST, LOCAL_INDEX),                                            \
     NESTED("TimeToLiveSpecification", 0, TTL),                                                     \
     NESTED("WarmThroughput", 0, WARM),                                                             \
-    FIELD("VectorIndexes", UNSUPPORTED, LIST)
+    NESTED("VectorIndexes", LIST, VECTOR_INDEX)
 #define PER_REGION_FIELDS                                                                          \
     NESTED("ContributorInsightsSpecification", 0, INSIGHTS),                                       \
     FIELD("DeletionProtectionEnabled", BOOLEAN, 0),                                                \

@@ -300,7 +300,7 @@ static void conversions(void **state) {
     expect("t:10: error: Tags must be a list");
     expect("t:11: error: 'Streams' is not a property of AWS::DynamoDB::Table");
     expect("t:12: error: StreamSpecification needs the property StreamViewType");
-    expect("t:13: error: Tercet does not support VectorIndexes");
+    expect("t:13: error: VectorIndexes needs the property Dimensions");
     expect("t:14: error: 'a b' is not a table name");
     rejects("Resources:\n  Orders: {Type: AWS::DynamoDB::Table}",
             "t:2: error: AWS::DynamoDB::Table needs");
