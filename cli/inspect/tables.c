@@ -18,6 +18,10 @@ static const char *status_name(Tercet__Pb__TableStatus status) {
     return (unsigned)status < 4 ? names[status] : "?";
 }
 
+static const char *index_kind(const Tercet__Pb__IndexDescriptor *x) {
+    return x->vector ? "vector" : x->global ? "global" : "local";
+}
+
 /* Totals over the groups of one table or global index, as their leaders report them. */
 struct totals {
     size_t groups;
@@ -81,7 +85,7 @@ static void print_index_json(const struct groups *g, const Tercet__Pb__TableDesc
     emit_object(NULL);
     emit_uint("id", x->id);
     emit_text("name", x->name);
-    emit_text("kind", x->global ? "global" : "local");
+    emit_text("kind", index_kind(x));
     emit_text("status", status_name(x->status));
     emit_bool("backfilling", x->backfilling);
     emit_uint("table_id", x->table_id);
@@ -117,7 +121,7 @@ static void print_index(const struct groups *g, const Tercet__Pb__TableDescripto
                         const Tercet__Pb__IndexDescriptor *x) {
     struct totals h = sum_groups(g, x->table_id, 0);
     char name[300], done[32] = "";
-    (void)snprintf(name, sizeof name, "  %s (%s)", x->name, x->global ? "global" : "local");
+    (void)snprintf(name, sizeof name, "  %s (%s)", x->name, index_kind(x));
     if (x->backfilling)
         (void)snprintf(done, sizeof done, "%zu", count_backfilled(g, d->table_id, x->id));
     if (x->global)

@@ -1,12 +1,14 @@
 #include "catalog.h"
 
+#include "core/index/index.h"
 #include "core/json/json_view.h"
 #include "result.h"
 
 static const struct {
     const char *member, *kind;
 } index_lists[] = {{"LocalSecondaryIndexes", "local index"},
-                   {"GlobalSecondaryIndexes", "global index"}};
+                   {"GlobalSecondaryIndexes", "global index"},
+                   {"VectorIndexes", "vector index"}};
 
 static struct tc_slice text_of(struct tc_slice object, const char *member, struct tc_arena *arena) {
     return json_view_text(json_view_get(object, member), arena);
@@ -81,6 +83,32 @@ static void put_key(struct tc_buf *row, const char *column, const struct expr_ke
     tc_buf_deinit(&text);
 }
 
+/* Write the attributes of a vector index that have one role in its SearchSchema. */
+static void put_searched(struct tc_buf *row, const char *column, struct tc_slice description,
+                         struct tc_slice index, const char *role, struct tc_arena *arena) {
+    struct expr_key_attr attributes[INDEX_FILTERS_MAX];
+    size_t count = 0;
+    struct json_cursor c = json_view_open(json_view_get(index, "SearchSchema"), arena);
+    while (count < INDEX_FILTERS_MAX && json_view_next(&c)) {
+        const struct tc_slice name = text_of(c.value, "AttributeName", arena);
+        if (tc_slice_eq(text_of(c.value, "SearchSchemaElementType", arena), tc_slice_str(role)))
+            attributes[count++] = (struct expr_key_attr){name, type_of(description, name, arena)};
+    }
+    put_key(row, column, attributes, count);
+}
+
+static void put_vector(struct tc_buf *row, struct tc_slice index, struct tc_arena *arena) {
+    const struct tc_slice dimensions = json_view_get(index, "Dimensions"),
+                          distance = text_of(index, "DistanceFunction", arena);
+    struct tc_buf text = {0};
+    tc_buf_append_slice(&text,
+                        text_of(json_view_get(index, "VectorAttribute"), "AttributeName", arena));
+    tc_buf_printf(&text, " (%.*s dimensions, %.*s)", TC_SLICE_ARGS(dimensions),
+                  TC_SLICE_ARGS(distance));
+    sql_row_put(row, "vector", "S", tc_buf_slice(&text));
+    tc_buf_deinit(&text);
+}
+
 /* `index` is the description of an index, or empty for the table itself. */
 static tc_err add_keys(struct sql_result *r, struct tc_slice description, struct tc_slice index,
                        const char *kind, struct tc_arena *arena) {
@@ -89,10 +117,18 @@ static tc_err add_keys(struct sql_result *r, struct tc_slice description, struct
     struct tc_buf row = {0};
     sql_row_put(&row, "name", "S", index.len ? name : text_of(description, "TableName", arena));
     sql_row_put(&row, "kind", "S", tc_slice_str(kind));
-    put_key(&row, "partition_key", schema.hash, schema.hash_count);
+    const bool is_vector = json_view_get(index, "VectorAttribute").len > 0;
+    if (is_vector)
+        put_searched(&row, "partition_key", description, index, "HASH", arena);
+    else
+        put_key(&row, "partition_key", schema.hash, schema.hash_count);
     put_key(&row, "sort_key", schema.sort, schema.sort_count);
     sql_row_put(&row, "projection", "S",
                 text_of(json_view_get(index, "Projection"), "ProjectionType", arena));
+    if (is_vector) {
+        put_vector(&row, index, arena);
+        put_searched(&row, "filters", description, index, "INLINE_FILTER", arena);
+    }
     return sql_result_add_row(r, &row);
 }
 

@@ -87,8 +87,9 @@ static tc_err explain(struct sql_session *s, struct analysis *a, struct tc_slice
         return sql_fail(s, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&a->diag)));
     TC_TRY(fetch_schema(s, a, SQL_READ));
     if (a->schema.hash_count == 0)
-        return sql_fail(s, "the table has no index '%.*s'; \\describe lists its indexes",
-                        TC_SLICE_ARGS(a->statement.index));
+        return sql_fail(
+            s, "the table has no index '%.*s' that PartiQL can read; \\describe lists its indexes",
+            TC_SLICE_ARGS(a->statement.index));
     if (partiql_plan(&a->statement, &a->schema, &a->arena, &a->plan, &a->diag) != TC_OK)
         return sql_fail(s, "%.*s", TC_SLICE_ARGS(tc_buf_slice(&a->diag)));
     struct tc_buf row = {0};

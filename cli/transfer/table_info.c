@@ -66,11 +66,18 @@ static void set_key_role(struct table_info *d, struct tc_slice name, struct tc_s
         tc_slice_eq(role, TC_SLICE_LIT("HASH")) ? TRANSFER_KEY_HASH : TRANSFER_KEY_RANGE;
 }
 
+static void set_search_role(struct table_info *d, struct tc_slice name, struct tc_slice role) {
+    for (size_t i = 0; i < d->attribute_count; i++)
+        if (tc_slice_eq(d->attributes[i].name, name))
+            d->attributes[i].is_filter |= tc_slice_eq(role, TC_SLICE_LIT("INLINE_FILTER"));
+}
+
 static tc_err read_response(struct table_info *d) {
-    struct tc_slice definitions = TC_SLICE_EMPTY, keys = TC_SLICE_EMPTY;
+    struct tc_slice definitions = TC_SLICE_EMPTY, keys = TC_SLICE_EMPTY, vectors = TC_SLICE_EMPTY;
     const struct json_field fields[] = {
         {"AttributeDefinitions", .raw = &definitions},
         {"KeySchema", .raw = &keys},
+        {"VectorIndexes", .raw = &vectors},
         {"TableArn", .text = &d->arn},
         {"TableId", .text = &d->id},
         {"TableStatus", .text = &d->status},
@@ -80,6 +87,9 @@ static tc_err read_response(struct table_info *d) {
     };
     TC_TRY(json_fields_read(tc_buf_slice(&d->response), &d->arena, fields));
     TC_TRY(read_pairs(definitions, "AttributeType", set_type, d));
+    for (struct json_cursor c = json_view_open(vectors, &d->arena); json_view_next(&c);)
+        TC_TRY(read_pairs(json_view_get(c.value, "SearchSchema"), "SearchSchemaElementType",
+                          set_search_role, d));
     return read_pairs(keys, "KeyType", set_key_role, d);
 }
 

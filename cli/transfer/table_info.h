@@ -7,7 +7,7 @@
 #include "transfer/format/csv.h"
 
 enum {
-    TABLE_INFO_ATTRIBUTES_MAX = 64,
+    TABLE_INFO_ATTRIBUTES_MAX = TRANSFER_ATTRIBUTES_MAX,
 };
 
 struct table_info {

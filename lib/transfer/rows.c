@@ -95,6 +95,8 @@ static tc_err check_attribute(struct tc_slice item, const struct transfer_attrib
                        tc_name_text(a->name).text, type_name(a->type), item_type_name(v.type));
         return TC_EINVAL;
     }
+    if (a->is_filter && a->key == TRANSFER_KEY_NONE)
+        return TC_OK;
     tc_err err = range || a->key == TRANSFER_KEY_NONE ? key_range_check(v) : key_hash_check(v);
     if (err == TC_EINVAL)
         (void)snprintf(why, TRANSFER_WHY_BYTES,

@@ -29,11 +29,16 @@ enum transfer_key {
     TRANSFER_KEY_RANGE,
 };
 
+enum {
+    TRANSFER_ATTRIBUTES_MAX = 320, /* a table with all its indexes can define 262 */
+};
+
 /* An attribute listed in the table's attribute definitions. */
 struct transfer_attribute {
     struct tc_slice name;
     enum item_type type; /* ITEM_S, ITEM_N, ITEM_B */
     enum transfer_key key;
+    bool is_filter; /* of a vector index; it may be empty unless it is a key of the table */
 };
 
 enum transfer_decimal {

@@ -6,7 +6,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static const struct transfer_attribute KEY = {
-    {(const uint8_t *)"id", 2}, ITEM_S, TRANSFER_KEY_HASH};
+    {(const uint8_t *)"id", 2}, ITEM_S, TRANSFER_KEY_HASH, false};
 
 static void check_note(void *user, uint64_t line, const char *text) {
     (void)user, (void)line;

@@ -20,8 +20,8 @@ static void check_record(const struct transfer_record *record) {
 
 static void read_file(struct tc_slice bytes, struct transfer_rows_config config) {
     const struct transfer_attribute attributes[] = {
-        {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH},
-        {TC_SLICE_LIT("raw"), ITEM_B, TRANSFER_KEY_NONE},
+        {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH, false},
+        {TC_SLICE_LIT("raw"), ITEM_B, TRANSFER_KEY_NONE, false},
     };
     struct transfer_memory m;
     struct transfer_row row;

@@ -7,9 +7,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     const struct transfer_attribute attributes[] = {
-        {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH},
-        {TC_SLICE_LIT("at"), ITEM_N, TRANSFER_KEY_RANGE},
-        {TC_SLICE_LIT("raw"), ITEM_B, TRANSFER_KEY_NONE},
+        {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH, false},
+        {TC_SLICE_LIT("at"), ITEM_N, TRANSFER_KEY_RANGE, false},
+        {TC_SLICE_LIT("raw"), ITEM_B, TRANSFER_KEY_NONE, false},
     };
     const struct transfer_rows_config config = {
         .format = TRANSFER_FORMAT_ANY,

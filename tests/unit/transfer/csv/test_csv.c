@@ -21,9 +21,9 @@ static void record_note(void *user, uint64_t line, const char *text) {
 }
 
 static const struct transfer_attribute KEYS[] = {
-    {LIT("id"), ITEM_S, TRANSFER_KEY_HASH},
-    {LIT("at"), ITEM_N, TRANSFER_KEY_RANGE},
-    {LIT("raw"), ITEM_B, TRANSFER_KEY_NONE},
+    {LIT("id"), ITEM_S, TRANSFER_KEY_HASH, false},
+    {LIT("at"), ITEM_N, TRANSFER_KEY_RANGE, false},
+    {LIT("raw"), ITEM_B, TRANSFER_KEY_NONE, false},
 };
 
 /* Format valid rows as "LINE {json}" and rejected rows as "LINE message". */

@@ -38,8 +38,8 @@ static void append_value(struct tc_buf *out, struct tc_slice item) {
 
 static void check(struct example e) {
     const struct tc_slice names[] = {TC_SLICE_LIT("id"), TC_SLICE_LIT("v")};
-    const struct transfer_attribute keys[] = {{names[0], ITEM_S, TRANSFER_KEY_HASH},
-                                              {names[1], ITEM_N, TRANSFER_KEY_NONE}};
+    const struct transfer_attribute keys[] = {{names[0], ITEM_S, TRANSFER_KEY_HASH, false},
+                                              {names[1], ITEM_N, TRANSFER_KEY_NONE, false}};
     struct tc_buf values = {0}, messages = {0};
     struct transfer_csv_config config = {.names = e.named ? names : NULL,
                                          .name_count = e.named ? 2 : 0,

@@ -46,8 +46,8 @@ static void append_record(struct tc_buf *out, const struct transfer_record *r) {
 /* `wanted` is a shell pattern for the items, notes and errors. */
 static void check_file(struct transfer_rows_config config, const char *text, const char *wanted) {
     const struct transfer_attribute attributes[] = {
-        {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH},
-        {TC_SLICE_LIT("raw"), ITEM_B, TRANSFER_KEY_NONE},
+        {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH, false},
+        {TC_SLICE_LIT("raw"), ITEM_B, TRANSFER_KEY_NONE, false},
     };
     struct tc_buf in = {0}, out = {0};
     struct transfer_memory m;

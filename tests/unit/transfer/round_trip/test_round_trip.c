@@ -206,8 +206,8 @@ static void random_tables(void **state) {
         struct tc_buf name = {0};
         prng = tc_prng(seed);
         random_text(&name, 1 + below(2));
-        struct table t = {
-            .key = {tc_buf_slice(&name), (enum item_type)(ITEM_S + below(3)), TRANSFER_KEY_HASH}};
+        struct table t = {.key = {tc_buf_slice(&name), (enum item_type)(ITEM_S + below(3)),
+                                  TRANSFER_KEY_HASH, false}};
         for (size_t count = below(ITEMS_MAX + 1); t.count < count;)
             add_random_item(&t);
         check_formats(&t, seed);
@@ -227,7 +227,7 @@ static void items_at_the_limits(void **state) {
         {"{\"S\":\"", "\\u0000", "\"}", "", ITEM_BYTES_MAX - 4},
         {"{\"L\":[", "{\"N\":\"1e-130\"},", "{\"N\":\"0\"}]}", "", ITEM_BYTES_MAX / 3 - 4},
     };
-    struct table t = {.key = {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH}};
+    struct table t = {.key = {TC_SLICE_LIT("id"), ITEM_S, TRANSFER_KEY_HASH, false}};
     prng = tc_prng(0);
     for (size_t i = 0; i < sizeof SHAPES / sizeof *SHAPES; i++) {
         struct tc_buf json = {0};

@@ -18,8 +18,8 @@
 static char root[64];
 
 static const struct transfer_attribute KEYS[] = {
-    {LIT("id"), ITEM_S, TRANSFER_KEY_HASH},
-    {LIT("n"), ITEM_N, TRANSFER_KEY_NONE},
+    {LIT("id"), ITEM_S, TRANSFER_KEY_HASH, false},
+    {LIT("n"), ITEM_N, TRANSFER_KEY_NONE, false},
 };
 
 static struct transfer_rows_config make_config(void) {
