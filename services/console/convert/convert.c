@@ -55,6 +55,7 @@ static tc_err read_key(struct conversion *c, const struct json_node *key) {
         a.key = TRANSFER_KEY_HASH;
     if (json_node_is(json_node_get(key, "role"), "RANGE"))
         a.key = TRANSFER_KEY_RANGE;
+    a.is_filter = json_node_is(json_node_get(key, "role"), "INLINE_FILTER");
     if (c->key_count == 0 && a.key != TRANSFER_KEY_HASH)
         return convert__fail(c, "The partition key must be listed first.");
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)

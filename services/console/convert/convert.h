@@ -13,7 +13,8 @@
  *            `keys` belong to the statement's table or index. Without them, `scans` is absent.
  *
  * `file` is base64 and may be compressed. `keys` is [{name, type, role}], where the role is HASH,
- * RANGE, or absent for an attribute that only an index uses. An empty option selects the default.
+ * RANGE, INLINE_FILTER for a filter of a vector index, or absent for a key that only an index uses.
+ * An empty option selects the default.
  */
 #ifndef TC_CONSOLE_CONVERT_H
 #define TC_CONSOLE_CONVERT_H

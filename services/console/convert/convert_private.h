@@ -8,7 +8,7 @@
 
 enum {
     CONVERT_MEGABYTES_MAX = 64, /* of a decompressed file, and of a result */
-    CONVERT_KEYS_MAX = 256,
+    CONVERT_KEYS_MAX = TRANSFER_ATTRIBUTES_MAX,
 };
 
 struct conversion {

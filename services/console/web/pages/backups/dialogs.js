@@ -40,7 +40,7 @@ export const Restore = ({ attrs: { table, atMs, backup, onclose } }) => {
   const onsubmit = async () => {
     const request = {
       TargetTableName: target,
-      ...(!withIndexes && { GlobalSecondaryIndexOverride: [], LocalSecondaryIndexOverride: [] }),
+      ...(!withIndexes && { GlobalSecondaryIndexOverride: [], LocalSecondaryIndexOverride: [], VectorIndexOverride: [] }),
     };
     if (backup) await dynamodb("RestoreTableFromBackup", { ...request, BackupArn: backupArn(backup) });
     else await dynamodb("RestoreTableToPointInTime", { ...request, SourceTableName: table, RestoreDateTime: atMs / SECOND_MS });
@@ -55,7 +55,7 @@ export const Restore = ({ attrs: { table, atMs, backup, onclose } }) => {
           [" as of ", m("strong", dateTime(atMs)), ` (${new Date(atMs).toISOString()}).`],
         ]),
         textField({ ...NAME, label: "New table name", value: target, onchange: (value) => (target = value.trim()) }),
-        checkbox({ label: "Restore the secondary indexes", value: withIndexes, onchange: (value) => (withIndexes = value) }),
+        checkbox({ label: "Restore the indexes", value: withIndexes, onchange: (value) => (withIndexes = value) }),
         m("p.muted.small", "The stream, TTL, tags, the resource policy, point-in-time recovery and deletion protection are not restored."),
       ]),
   };

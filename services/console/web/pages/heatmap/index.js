@@ -20,7 +20,7 @@ const COLORINGS = Object.values(METRICS).map(({ label }, value) => ({ value, lab
 const subtitleOf = (heat) =>
   `${plural(heat.partitions, "partition")}, ordered by the hash of the partition key. Each column covers ${duration(heat.column_ms)}.`;
 
-/** @type {Component<{name: string, table?: {GlobalSecondaryIndexes?: {IndexName: string}[]}}>} */
+/** @type {Component<{name: string, table?: import("../tables/model.js").Table}>} */
 const Heatmap = ({ attrs: { name } }) => {
   const choice = { index: "", minutes: PERIODS[0].value };
   let coloring = 0;
@@ -58,12 +58,14 @@ const Heatmap = ({ attrs: { name } }) => {
     },
     view({ attrs: { table } }) {
       const heat = history.data;
+      const indexes = [...(table?.GlobalSecondaryIndexes ?? []), ...(table?.VectorIndexes ?? [])];
       return m(".stack.heatmap",
-        card({ title: "Key heatmap", subtitle: heat && subtitleOf(heat), actions: controls(table?.GlobalSecondaryIndexes ?? []) }, loaded(history, plot)),
+        card({ title: "Key heatmap", subtitle: heat && subtitleOf(heat), actions: controls(indexes) }, loaded(history, plot)),
         heat && [
           m(".heatmap-pair", hotKeysCard(heat), throttlesCard(heat, traffic, choice.index !== "")),
           eventsCard(heat),
-          [m(Insights, { key: `index:${choice.index}`, subject: subject() })],
+          !table?.VectorIndexes?.some(({ IndexName }) => IndexName === choice.index) &&
+            [m(Insights, { key: `index:${choice.index}`, subject: subject() })],
         ]);
     },
   };

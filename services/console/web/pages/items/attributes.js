@@ -1,5 +1,6 @@
 // The editor's form: a row for each attribute, with nested rows for maps, lists and sets.
 import { button, selectField, textArea, textField } from "../../components/form.js";
+import { plural } from "../../lib/format.js";
 import { toDraft } from "./draft.js";
 import { isSet, TYPE_NAMES, typeOptions } from "./values.js";
 
@@ -24,6 +25,7 @@ const bound = (label, text, attrs) => ({
 /** @param {Draft} draft @param {string} type */
 function setType(draft, type) {
   draft.type = type;
+  draft.folded = false;
   if (type === "BOOL" && draft.content.text !== "false") draft.content.text = "true";
   if (isSet(type)) for (const child of draft.children) child.type = type[0];
 }
@@ -33,6 +35,16 @@ function addButton({ type, children, path }) {
   const text = type === "M" ? "Add attribute" : "Add element";
   const onclick = () => children.push({ ...toDraft({ [isSet(type) ? type[0] : "S"]: "" }), added: true });
   return m(".item-add", button({ small: true, label: path ? `${text} to ${path}` : text, onclick }, text));
+}
+
+/** @param {Draft} draft @param {string} path */
+function unfoldButton(draft, path) {
+  const text = `Show ${plural(draft.children.length, "number")}`;
+  const onclick = () => {
+    draft.folded = false;
+    draft.children[0].added = true; // takes the focus from this button, which disappears
+  };
+  return button({ label: `${text} of ${path}`, onclick }, text);
 }
 
 /** @param {Draft} draft @param {string} path @param {{isKey: boolean, readOnly: boolean}} options */
@@ -62,9 +74,9 @@ function row(parent, draft, i) {
       isKey || isSet(parent.type)
         ? m("span.item-note", TYPE_NAMES[draft.type])
         : selectField({ label: `Type of ${path}`, hideLabel: true, options: TYPES, value: draft.type, onchange: (type) => setType(draft, type) }),
-      valueField(draft, path, { isKey, readOnly: isKey && Boolean(parent.keysFixed) }),
+      draft.folded ? unfoldButton(draft, path) : valueField(draft, path, { isKey, readOnly: isKey && Boolean(parent.keysFixed) }),
       isKey ? m("span.item-note", "Key") : button({ kind: "quiet", label: `Remove ${path}`, onclick: remove }, "×")),
-    isContainer(draft.type) && attributeRows({ ...draft, path }));
+    isContainer(draft.type) && !draft.folded && attributeRows({ ...draft, path }));
 }
 
 /** @param {Parent} parent */

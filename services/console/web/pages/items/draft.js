@@ -1,6 +1,6 @@
 // An item while it is being edited: a tree of text that need not be valid yet.
 import { visible } from "../../lib/text.js";
-import { attributeNames, isSet, scalar, TYPE_NAMES } from "./values.js";
+import { attributeNames, isSet, isVector, scalar, TYPE_NAMES } from "./values.js";
 
 /** @typedef {import("./values.js").Item} Item */
 /** @typedef {import("./values.js").Value} Value */
@@ -8,7 +8,7 @@ import { attributeNames, isSet, scalar, TYPE_NAMES } from "./values.js";
  * Text controls hide control characters and change line endings, so such text is edited with JSON escapes.
  * @typedef {{text: string, escaped: boolean}} Text
  */
-/** @typedef {{id: number, name: Text, type: string, content: Text, children: Draft[], added: boolean}} Draft */
+/** @typedef {{id: number, name: Text, type: string, content: Text, children: Draft[], added: boolean, folded: boolean}} Draft */
 
 let lastId = 0;
 
@@ -48,7 +48,8 @@ export function toDraft(value, name = "", path = name) {
   const nested = typeof content === "object";
   const children = Object.entries(nested ? content : {}).map(([key, child]) =>
     type === "M" ? toDraft(child, key, `${path}.${key}`) : toDraft(type === "L" ? child : { [type[0]]: child }, "", `${path}[${key}]`));
-  return { id: ++lastId, name: toText(name), type, content: toText(nested || type === "NULL" ? "" : String(content)), children, added: false };
+  const folded = isVector(value);
+  return { id: ++lastId, name: toText(name), type, content: toText(nested || type === "NULL" ? "" : String(content)), children, added: false, folded };
 }
 
 /** @param {Item} item @param {string[]} keyNames */

@@ -31,7 +31,7 @@ class Edit {
     this.json = "";
     this.mode = "Form";
     this.load(original ?? Object.fromEntries(schema.keys.map(({ name, type }) => [name, { [type]: "" }])));
-    if (this.json.split("\n").length > FORM_LINES_MAX) this.mode = "JSON";
+    if (toJson(fromDrafts(this.drafts.filter(({ folded }) => !folded))).split("\n").length > FORM_LINES_MAX) this.mode = "JSON";
     this.initial = this.item;
   }
 

@@ -1,8 +1,9 @@
 // Shows items as the rows of a table.
 import { button } from "../../components/form.js";
 import { DataTable } from "../../components/table.js";
+import { plural } from "../../lib/format.js";
 import { literal, visible } from "../../lib/text.js";
-import { attribute, attributeNames, isSet, TYPE_NAMES, valueText } from "./values.js";
+import { attribute, attributeNames, isSet, isVector, TYPE_NAMES, valueText } from "./values.js";
 
 const COLUMNS_MAX = 40;
 const CELL_CHARS_MAX = 200;
@@ -10,17 +11,20 @@ const TOOLTIP_CHARS_MAX = 1000;
 const SHORT_CHARS_MAX = 20;
 
 /** @typedef {import("./values.js").Item} Item */
+/** @typedef {import("../../components/table.js").Column<Item>} Column */
 
 /** @param {string} text */
 export const excerpt = (text) => [literal(text.slice(0, CELL_CHARS_MAX)), text.length > CELL_CHARS_MAX && m("span.muted", "…")];
+
+/** @param {string} type @param {string} text */
+const tooltip = (type, text) => `${TYPE_NAMES[type]}: ${visible(text.slice(0, TOOLTIP_CHARS_MAX))}${text.length > TOOLTIP_CHARS_MAX ? "…" : ""}`;
 
 /** @param {import("./values.js").Value | undefined} value */
 export function valueCell(value) {
   if (!value) return null;
   const [type] = Object.keys(value);
   const text = valueText(value);
-  const title = `${TYPE_NAMES[type]}: ${visible(text.slice(0, TOOLTIP_CHARS_MAX))}${text.length > TOOLTIP_CHARS_MAX ? "…" : ""}`;
-  return m("span.item-value", { "data-type": type, title }, text ? excerpt(text) : m("em.muted", "empty"));
+  return m("span.item-value", { "data-type": type, title: tooltip(type, text) }, text ? excerpt(text) : m("em.muted", "empty"));
 }
 
 /** @param {object} value */
@@ -31,6 +35,7 @@ export const jsonBlock = (value) =>
 function gridCell(value, isKey) {
   if (!value) return null;
   if (isKey) return m(".item-cell.key", valueCell(value));
+  if (isVector(value)) return m(".item-cell.muted", { title: tooltip("L", valueText(value)) }, `[${plural(value.L.length, "number")}]`);
   return m(".item-cell", { class: !value.N && valueText(value).length > SHORT_CHARS_MAX ? "long" : "" }, valueCell(value));
 }
 
@@ -40,19 +45,24 @@ function columnNames(items, keyNames) {
   return attributeNames(items, keyNames).sort((a, b) => Number(collections.has(a)) - Number(collections.has(b)));
 }
 
-/** @param {Item[]} items @param {import("./schema.js").Key[]} keys @param {(item: Item) => unknown} [onopen] */
-export function itemGrid(items, keys, onopen) {
+/** @param {Item[]} items @param {string} text @param {string} label precedes the row's number @param {(item: Item) => unknown} onclick @returns {Column} */
+export const buttonColumn = (items, text, label, onclick) => ({
+  title: "",
+  cell: (item) => button({ kind: "quiet", small: true, label: `${label} ${items.indexOf(item) + 1}`, onclick: () => onclick(item) }, text),
+});
+
+/**
+ * @param {Item[]} items @param {import("./schema.js").Key[]} keys @param {(item: Item) => unknown} [onopen]
+ * @param {Column[]} extra columns before the attributes
+ */
+export function itemGrid(items, keys, onopen, extra = []) {
   const keyNames = keys.map(({ name }) => name);
   const names = columnNames(items, keyNames);
-  /** @type {import("../../components/table.js").Column<Item>[]} */
+  /** @type {Column[]} */
   const columns = names.slice(0, COLUMNS_MAX).map((name) =>
     ({ title: excerpt(name), cell: (item) => gridCell(attribute(item, name), keyNames.includes(name)) }));
-  if (onopen) {
-    columns.unshift({
-      title: "",
-      cell: (item) => button({ kind: "quiet", small: true, label: `Open item ${items.indexOf(item) + 1}`, onclick: () => onopen(item) }, "Open"),
-    });
-  }
+  columns.unshift(...extra);
+  if (onopen) columns.unshift(buttonColumn(items, "Open", "Open item", onopen));
   return m(".item-grid",
     m(DataTable, { label: "Items", rows: items, columns, pageSize: items.length }),
     names.length > COLUMNS_MAX && m(".pager.muted.small", `${COLUMNS_MAX} of ${names.length} attributes are shown. Open an item to see all of them.`));

@@ -9,13 +9,15 @@ import { Editor } from "./editor.js";
 import { ImportDialog } from "./import.js";
 import { buildRequest, newCondition } from "./request.js";
 import { Results } from "./results.js";
-import { loadSchema } from "./schema.js";
+import { hasSameKey, loadSchema } from "./schema.js";
 import { searchForm } from "./search.js";
+import { SimilarItems } from "./similar.js";
 import { currentItem } from "./writes.js";
 
 /** @typedef {import("./cursor.js").Read} Read */
 /** @typedef {import("./request.js").Search} Search */
 /** @typedef {import("./schema.js").Schema} Schema */
+/** @typedef {import("./values.js").Item} Item */
 
 /** @param {Schema} schema @param {Search} search @returns {Read} */
 function readOf({ name, keys }, search) {
@@ -52,11 +54,23 @@ const Browser = ({ attrs: { schema } }) => {
   });
 
   // A row may be out of date, or have only the attributes that an index projects.
-  const open = action(/** @param {import("./values.js").Item} row */ async (row) => {
+  const open = action(/** @param {Item} row @param {(item: Item) => Children} render */ async (row, render) => {
+    dialog = null;
     const item = await currentItem(schema, row);
     if (!item) throw new Error("This item has been deleted. Choose Run to refresh the list.");
-    dialog = () => m(Editor, { schema, item, onclose, onadd, onchange: (saved) => cursor.replace(row, saved) });
+    dialog = () => render(item);
   });
+
+  /** The row may be a search result, which the list need not contain. @param {Item} row @param {Item | null} saved */
+  function replace(row, saved) {
+    const listed = cursor.items.find((item) => hasSameKey(schema, item, row));
+    if (listed) cursor.replace(listed, saved);
+  }
+
+  /** @param {Item} row */
+  const onopen = (row) => open.run(row, (item) => m(Editor, { schema, item, onclose, onadd, onchange: (saved) => replace(row, saved) }));
+  /** @param {Item} row */
+  const onsimilar = (row) => open.run(row, (item) => m(SimilarItems, { schema, item, onopen, onclose }));
 
   const actions = () => [
     button({ onclick: () => (dialog = () => m(ImportDialog, { schema, onclose, onchange: onadd })) }, "Import"),
@@ -70,7 +84,8 @@ const Browser = ({ attrs: { schema } }) => {
       m(".stack",
         m(".item-search", card({}, searchForm(search, schema.sources, submit.run))),
         errorNotice(submit.error ?? open.error),
-        m(Results, { cursor, onopen: open.run, actions: actions(), hint: "Create an item, import a file, or change the search." }),
+        m(Results, { cursor, onopen, onsimilar: schema.vectors.length > 0 && onsimilar, actions: actions(),
+          hint: "Create an item, import a file, or change the search." }),
         dialog?.()),
   };
 };

@@ -7,9 +7,10 @@ import { count } from "../../lib/format.js";
 import { unitsText } from "./cost.js";
 import { PAGE_SIZE } from "./cursor.js";
 import { DownloadDialog } from "./download.js";
-import { itemGrid } from "./grid.js";
+import { buttonColumn, itemGrid } from "./grid.js";
 
 /** @typedef {import("./cursor.js").Cursor} Cursor */
+/** @typedef {(item: import("./values.js").Item) => unknown} ItemAction */
 
 /** @param {Cursor} cursor */
 const summary = ({ items, examined, units }) =>
@@ -23,19 +24,22 @@ function interruption(cursor) {
     notice({ tone: "warn", title: "Stopped", actions: button({ small: true, onclick: retry }, "Continue") }, "More items may match.");
 }
 
-/** @type {Component<{cursor: Cursor, onopen: (item: import("./values.js").Item) => unknown, actions?: Children, hint: string}>} */
+/** @type {Component<{cursor: Cursor, onopen: ItemAction, onsimilar?: ItemAction | false, actions?: Children, hint: string}>} */
 export const Results = () => {
   let downloading = false;
   return {
-    view({ attrs: { cursor, onopen, actions, hint } }) {
+    view({ attrs: { cursor, onopen, onsimilar, actions, hint } }) {
       const { items, start, position, incomplete, read, show } = cursor;
       const shown = items.slice(start, start + PAGE_SIZE);
       const end = start + shown.length;
       const download = button({ disabled: !items.length, onclick: () => (downloading = true) }, "Download");
+      const extra = onsimilar ? [buttonColumn(shown, "Similar", "Similar to item", onsimilar)] : [];
       return [
         card({ title: "Items", subtitle: m("span", { role: "status" }, summary(cursor)), actions: [download, actions], flush: true },
           incomplete && m(".item-status", interruption(cursor)),
-          shown.length ? itemGrid(shown, read.keys, onopen) : !incomplete && empty({ title: start ? "No more items" : "No items found" }, !start && hint),
+          shown.length
+            ? itemGrid(shown, read.keys, onopen, extra)
+            : !incomplete && empty({ title: start ? "No more items" : "No items found" }, !start && hint),
           end > 0 && pager({
             text: shown.length > 0 && `${count(start + 1)}–${count(end)}${position ? "" : ` of ${count(items.length)}`}`,
             onprevious: start > 0 && (() => show.run(start - PAGE_SIZE)),

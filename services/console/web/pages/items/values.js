@@ -9,11 +9,18 @@ export const TYPE_NAMES = {
   M: "Map", L: "List", SS: "String set", NS: "Number set", BS: "Binary set",
 };
 
+const VECTOR_LENGTH_MIN = 16;
+const VECTOR_LENGTH_MAX = 4096;
+
 /** @param {string[]} types */
 export const typeOptions = (types) => types.map((value) => ({ value, label: TYPE_NAMES[value] }));
 
 /** @param {string} type */
 export const isSet = (type) => ["SS", "NS", "BS"].includes(type);
+
+/** Whether this looks like an embedding, which has too many numbers to show. @param {Value} value */
+export const isVector = ({ L }) =>
+  Array.isArray(L) && L.length >= VECTOR_LENGTH_MIN && L.length <= VECTOR_LENGTH_MAX && L.every((element) => element?.N !== undefined);
 
 /** Unlike `item[name]`, this works for names such as "constructor". @param {Item} item @param {string} name */
 export const attribute = (item, name) => (Object.hasOwn(item, name) ? item[name] : undefined);

@@ -6,7 +6,7 @@ import { card, facts } from "../../components/layout.js";
 import { badge, empty, loaded, progress, statusBadge } from "../../components/status.js";
 import { DataTable } from "../../components/table.js";
 import { view } from "../../lib/api.js";
-import { bytes, count, plural } from "../../lib/format.js";
+import { bytes, count, plural, sentence } from "../../lib/format.js";
 import { resource } from "../../lib/resource.js";
 import { literal } from "../../lib/text.js";
 import { capacityCharts } from "../traffic/charts.js";
@@ -14,11 +14,14 @@ import { trafficHistory } from "../traffic/history.js";
 import { CapacityDialog, limitsOf, modeOf } from "./capacity.js";
 import { draftDialog, watchEdits } from "./draft.js";
 import { PROJECTIONS, indexDraft, indexFields, indexRequest } from "./index-form.js";
-import { attributeDefinitions, keyText } from "./keys.js";
-import { allIndexes, globalIndexes, updateTable } from "./model.js";
+import { attributeDefinitions, attributesText, keyText } from "./keys.js";
+import { allIndexes, globalIndexes, secondaryIndexes, updateTable, vectorIndexes } from "./model.js";
 
 /** @typedef {import("./model.js").Table} Table */
 /** @typedef {import("./model.js").Index} Index */
+/** @typedef {import("./model.js").AnyIndex} AnyIndex */
+/** @typedef {import("./model.js").VectorIndex} VectorIndex */
+/** @typedef {import("../../components/table.js").Column} Column */
 /** @typedef {{index: string, items: number, itemsDone: number, partitions: number, partitionsDone: number, leaderless: number}} Backfill */
 
 const BACKFILL_REFRESH_MS = 3000;
@@ -83,33 +86,60 @@ const Consumption = ({ attrs }) => {
   };
 };
 
-/** @param {Index} index */
+/** @param {AnyIndex} index */
 const projectionText = ({ Projection: { ProjectionType, NonKeyAttributes } }) =>
   NonKeyAttributes ? ["Keys", NonKeyAttributes.map((name) => [", ", literal(name)])] : PROJECTIONS.find(({ value }) => value === ProjectionType)?.label;
+
+/** @param {Table} table @returns {import("../../components/table.js").Column<Index>[]} */
+const secondaryColumns = (table) => [
+  { title: "Kind", cell: (index) => (index.IndexStatus ? "Global" : "Local") },
+  { title: "Partition key", cell: (index) => keyText(table, "HASH", index) },
+  { title: "Sort key", cell: (index) => keyText(table, "RANGE", index) },
+];
+
+/** @param {Table} table @param {VectorIndex} index @param {string} role */
+const searchSchemaText = (table, { SearchSchema = [] }, role) =>
+  attributesText(table, SearchSchema.filter((element) => element.SearchSchemaElementType === role));
+
+/** @param {VectorIndex} index */
+const vectorText = ({ VectorAttribute, Dimensions, DistanceFunction }) => [
+  m(".mono", literal(VectorAttribute.AttributeName)),
+  m(".muted.small.nowrap", `${sentence(DistanceFunction)}, ${plural(Dimensions, "dimension")}`),
+];
+
+/** @param {Table} table @returns {import("../../components/table.js").Column<VectorIndex>[]} */
+const vectorColumns = (table) => [
+  { title: "Vector", cell: vectorText },
+  { title: "Partition key", cell: (index) => searchSchemaText(table, index, "HASH") },
+  { title: "Filters", cell: (index) => searchSchemaText(table, index, "INLINE_FILTER") },
+];
 
 /** @type {Component<import("./model.js").TabAttrs>} */
 const Indexes = ({ attrs: { name, refresh } }) => {
   const dialogs = dialogSlot(refresh);
 
-  /** @param {Table} table @param {Index} index */
-  function deleteButton(table, { IndexName, IndexStatus }) {
-    const onsubmit = () => updateTable(table, { GlobalSecondaryIndexUpdates: [{ Delete: { IndexName } }] });
+  /** @param {Table} table @param {AnyIndex} index @param {string} updates */
+  function deleteButton(table, { IndexName, IndexStatus }, updates) {
+    const onsubmit = () => updateTable(table, { [updates]: [{ Delete: { IndexName } }] });
     const onclick = dialogs.opener(ConfirmByName, { title: "Delete index", name, onsubmit },
       ["Queries of the index ", m("strong", literal(IndexName)), " will fail. The table keeps its items. Confirm with the table's name."]);
     return button({ small: true, label: `Delete ${IndexName}`, disabled: IndexStatus === "DELETING", onclick }, "Delete");
   }
 
-  /** Only global indexes have a status. @param {Table} table @returns {import("../../components/table.js").Column<Index>[]} */
-  const columns = (table) => [
+  /**
+   * Local indexes have no status.
+   * @param {Table} table @param {Column[]} own the columns of one kind of index @param {string} updates its member of UpdateTable
+   * @returns {import("../../components/table.js").Column<AnyIndex>[]}
+   */
+  const columns = (table, [first, ...rest], updates) => [
     { title: "Name", cell: (index) => m(".tables-name", literal(index.IndexName)) },
-    { title: "Kind", cell: (index) => (index.IndexStatus ? "Global" : "Local") },
+    first,
     { title: "Status", cell: (index) => (index.Backfilling ? badge("info", "Backfilling") : statusBadge(index.IndexStatus ?? table.TableStatus)) },
-    { title: "Partition key", cell: (index) => keyText(table, "HASH", index) },
-    { title: "Sort key", cell: (index) => keyText(table, "RANGE", index) },
+    ...rest,
     { title: "Projection", cell: projectionText },
     { title: "Items", numeric: true, cell: (index) => count(index.ItemCount) },
     { title: "Size", numeric: true, cell: (index) => bytes(index.IndexSizeBytes) },
-    { title: "", cell: (index) => index.IndexStatus && deleteButton(table, index) },
+    { title: "", cell: (index) => index.IndexStatus && deleteButton(table, index, updates) },
   ];
 
   return {
@@ -119,11 +149,15 @@ const Indexes = ({ attrs: { name, refresh } }) => {
         hasGlobal && button({ onclick: dialogs.opener(CapacityDialog, { table }) }, "Edit capacity"),
         button({ kind: "primary", onclick: dialogs.opener(CreateIndexDialog, { table }) }, "Create index"),
       ];
-      const placeholder = empty({ title: "No indexes" }, "An index lets you query by attributes other than the table's key.");
+      const placeholder = empty({ title: "No secondary indexes" }, "An index lets you query by attributes other than the table's key.");
       return m(".stack",
         card({ title: "Secondary indexes", actions, flush: true },
-          m(DataTable, { label: "Indexes", rows: allIndexes(table), columns: columns(table), empty: placeholder })),
-        globalIndexes(table).some((index) => index.Backfilling) && m(Backfills, { name }),
+          m(DataTable, { label: "Indexes", rows: secondaryIndexes(table), empty: placeholder,
+            columns: columns(table, secondaryColumns(table), "GlobalSecondaryIndexUpdates") })),
+        vectorIndexes(table).length > 0 &&
+          card({ title: "Vector indexes", subtitle: "To search one, choose Similar beside an item in the Items tab.", flush: true },
+            m(DataTable, { label: "Vector indexes", rows: vectorIndexes(table), columns: columns(table, vectorColumns(table), "VectorIndexUpdates") })),
+        allIndexes(table).some((index) => index.Backfilling) && m(Backfills, { name }),
         hasGlobal && m(Consumption, { table }),
         dialogs.view());
     },

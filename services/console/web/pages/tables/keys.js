@@ -12,8 +12,11 @@ const TYPES = [{ value: "S", label: "String" }, { value: "N", label: "Number" },
  * A global index may have several keys of each kind.
  * @param {import("./model.js").Table} table @param {"HASH" | "RANGE"} kind @param {import("./model.js").Keyed} keyed
  */
-export function keyText(table, kind, keyed = table) {
-  const keys = keyed.KeySchema.filter(({ KeyType }) => KeyType === kind).map(({ AttributeName }) => {
+export const keyText = (table, kind, keyed = table) => attributesText(table, keyed.KeySchema.filter(({ KeyType }) => KeyType === kind));
+
+/** @param {import("./model.js").Table} table @param {{AttributeName: string}[]} attributes */
+export function attributesText(table, attributes) {
+  const keys = attributes.map(({ AttributeName }) => {
     const type = table.AttributeDefinitions.find((attribute) => attribute.AttributeName === AttributeName)?.AttributeType;
     return m(".tables-key", m(".mono", literal(AttributeName)), m(".muted.small.nowrap", TYPES.find(({ value }) => value === type)?.label));
   });

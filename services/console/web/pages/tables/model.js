@@ -9,8 +9,13 @@ import { ApiError, dynamodb } from "../../lib/api.js";
  * @property {{MaxReadRequestUnits?: number, MaxWriteRequestUnits?: number}} [OnDemandThroughput]
  */
 /**
- * @typedef {Keyed & {IndexName: string, IndexStatus?: string, Backfilling?: boolean, IndexSizeBytes: number,
- *   Projection: {ProjectionType: string, NonKeyAttributes?: string[]}}} Index
+ * @typedef {{IndexName: string, IndexStatus?: string, Backfilling?: boolean, ItemCount: number, IndexSizeBytes: number,
+ *   Projection: {ProjectionType: string, NonKeyAttributes?: string[]}}} AnyIndex
+ */
+/** @typedef {Keyed & AnyIndex} Index */
+/**
+ * @typedef {AnyIndex & {VectorAttribute: {AttributeName: string}, Dimensions: number, DistanceFunction: string,
+ *   SearchSchema?: {AttributeName: string, SearchSchemaElementType: string}[]}} VectorIndex
  */
 /** @typedef {{RegionName: string, ReplicaStatus: string, ReplicaStatusDescription?: string}} Replica */
 /**
@@ -24,6 +29,7 @@ import { ApiError, dynamodb } from "../../lib/api.js";
  * @property {{BillingMode: string}} [BillingModeSummary]
  * @property {Index[]} [GlobalSecondaryIndexes]
  * @property {Index[]} [LocalSecondaryIndexes]
+ * @property {VectorIndex[]} [VectorIndexes]
  * @property {Replica[]} [Replicas]
  * @property {{StreamEnabled: boolean, StreamViewType: string}} [StreamSpecification]
  * @property {boolean} [DeletionProtectionEnabled]
@@ -50,7 +56,13 @@ export const updateTable = ({ TableName }, change) => dynamodb("UpdateTable", { 
 export const globalIndexes = (table) => table.GlobalSecondaryIndexes ?? [];
 
 /** @param {Table} table */
-export const allIndexes = (table) => [...globalIndexes(table), ...(table.LocalSecondaryIndexes ?? [])];
+export const secondaryIndexes = (table) => [...globalIndexes(table), ...(table.LocalSecondaryIndexes ?? [])];
 
 /** @param {Table} table */
-export const isChanging = (table) => table.TableStatus !== "ACTIVE" || globalIndexes(table).some((index) => index.IndexStatus !== "ACTIVE");
+export const vectorIndexes = (table) => table.VectorIndexes ?? [];
+
+/** @param {Table} table */
+export const allIndexes = (table) => [...secondaryIndexes(table), ...vectorIndexes(table)];
+
+/** @param {Table} table */
+export const isChanging = (table) => table.TableStatus !== "ACTIVE" || allIndexes(table).some(({ IndexStatus = "ACTIVE" }) => IndexStatus !== "ACTIVE");
