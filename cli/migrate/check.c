@@ -44,11 +44,10 @@ static void add_definition(struct check_table *t) {
     const struct definition *d = &t->source.definition;
     definition_describe(&d->table, check__add(t, CHECK_CARRIED, "key", "%s", ""));
     for (const struct definition_part *x = d->indexes; x < d->indexes + d->index_count; x++) {
-        definition_describe(x, check__add(t, CHECK_CARRIED,
-                                          x->is_local ? "local index" : "global index", "%s on ",
-                                          tc_name_text(x->name).text));
+        definition_describe(x, check__add(t, CHECK_CARRIED, definition_kinds[x->kind].noun,
+                                          "%s on ", tc_name_text(x->name).text));
         if (tables__has_status(x, "CREATING"))
-            check__add(t, CHECK_NOTE, "global index",
+            check__add(t, CHECK_NOTE, definition_kinds[x->kind].noun,
                        "%s is still being created. Start the copy when it is active.",
                        tc_name_text(x->name).text);
     }
@@ -143,9 +142,14 @@ static void add_stream(struct check_table *t) {
 
 static void add_limits(struct check_table *t) {
     const struct definition *d = &t->source.definition;
-    size_t globals = 0;
+    size_t counts[DEFINITION_KINDS] = {0};
     for (size_t i = 0; i < d->index_count; i++)
-        globals += !d->indexes[i].is_local;
+        counts[d->indexes[i].kind]++;
+    const size_t globals = counts[DEFINITION_GLOBAL], vectors = counts[DEFINITION_VECTOR];
+    if (vectors > 0)
+        check__add(t, CHECK_NOTE, "vectors",
+                   "An item that is older than a vector index may have an invalid vector. The "
+                   "target rejects such an item, which blocks the cutover until you correct it.");
     if (globals > 0)
         check__add(t, CHECK_NOTE, "index keys",
                    "An item that is older than a global index may have an invalid key for it. The "
@@ -156,7 +160,11 @@ static void add_limits(struct check_table *t) {
         check__add(t, CHECK_PROBLEM, "limits",
                    "The table has %zu global indexes, and Tercet allows %d. Delete some.", globals,
                    INDEX_GLOBAL_MAX);
-    if (globals < d->index_count)
+    if (vectors > INDEX_VECTOR_MAX)
+        check__add(t, CHECK_PROBLEM, "limits",
+                   "The table has %zu vector indexes, and Tercet allows %d. Delete some.", vectors,
+                   INDEX_VECTOR_MAX);
+    if (counts[DEFINITION_LOCAL] > 0)
         check__add(t, CHECK_NOTE, "limits",
                    "In Tercet, an item and its local index rows must fit in 2 MiB when encoded. "
                    "Only large items that consist of very small values exceed this.");

@@ -59,11 +59,6 @@ static void add_described(struct check_table *t) {
                    check__goes_to_tercet(t)
                        ? "Tercet encrypts all tables with the cluster's root key, if it has one."
                        : "Set SSESpecification on the target if you need your own key.");
-    if (d->vector_index_count > 0)
-        check__add(t, CHECK_NOT_CARRIED, "vector indexes", "%zu. The items keep their vectors. %s",
-                   d->vector_index_count,
-                   check__goes_to_tercet(t) ? "Tercet has no vector search."
-                                            : "Create the indexes on the target.");
 }
 
 /* ---- settings that have their own operation */

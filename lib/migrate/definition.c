@@ -16,6 +16,13 @@ enum {
 /* A pebibyte. Sums over all tables cannot overflow. */
 #define COUNT_MAX (UINT64_C(1) << 50)
 
+const struct definition_kind_names definition_kinds[DEFINITION_KINDS] = {
+    [DEFINITION_TABLE] = {"table", "Table"},
+    [DEFINITION_LOCAL] = {"local index", "LocalSecondaryIndexes"},
+    [DEFINITION_GLOBAL] = {"global index", "GlobalSecondaryIndexes"},
+    [DEFINITION_VECTOR] = {"vector index", "VectorIndexes"},
+};
+
 struct reader {
     struct tc_arena *arena;
     struct definition_key *attributes;
@@ -87,7 +94,8 @@ static tc_err add_keys(struct reader *r, struct tc_slice list, bool is_sort, siz
         const char type = find_type(r, name);
         if (p->key_count == end || name.len == 0 || type == 0)
             return TC_EINVAL;
-        p->keys[p->key_count++] = (struct definition_key){name, type, is_sort};
+        p->keys[p->key_count++] =
+            (struct definition_key){.name = name, .type = type, .is_sort = is_sort};
     }
     return TC_OK;
 }
@@ -103,12 +111,33 @@ static tc_err read_keys(struct reader *r, struct tc_slice list, size_t max_per_r
     return p->key_count == count ? TC_OK : TC_EINVAL;
 }
 
-static tc_err read_part(struct reader *r, struct tc_slice json, bool is_index,
+static tc_err read_vector(struct reader *r, struct tc_slice json, struct definition_part *p) {
+    const struct tc_slice list = json_view_get(json, "SearchSchema");
+    size_t count;
+    TC_TRY(count_elements(r, list, DEFINITION_KEYS_MAX, &count));
+    for (struct json_cursor c = json_view_open(list, r->arena); json_view_next(&c);) {
+        const struct tc_slice name = get_text(r, c.value, "AttributeName"),
+                              role = get_text(r, c.value, "SearchSchemaElementType");
+        const struct definition_key key = {
+            .name = name, .type = find_type(r, name), .is_filter = equals(role, "INLINE_FILTER")};
+        if (name.len == 0 || key.type == 0 || (!key.is_filter && !equals(role, "HASH")))
+            return TC_EINVAL;
+        p->keys[p->key_count++] = key;
+    }
+    p->vector = get_text(r, json_view_get(json, "VectorAttribute"), "AttributeName");
+    p->distance = get_text(r, json, "DistanceFunction");
+    p->dimensions = get_count(r, json, "Dimensions");
+    return p->vector.len > 0 && p->distance.len > 0 && p->dimensions > 0 ? TC_OK : TC_EINVAL;
+}
+
+static tc_err read_part(struct reader *r, struct tc_slice json, enum definition_kind kind,
                         struct definition_part *p) {
+    const bool is_index = kind != DEFINITION_TABLE;
     const struct tc_slice warm = json_view_get(json, "WarmThroughput"),
                           provisioned = json_view_get(json, "ProvisionedThroughput"),
                           maximum = json_view_get(json, "OnDemandThroughput");
     *p = (struct definition_part){
+        .kind = kind,
         .name = get_text(r, json, is_index ? "IndexName" : "TableName"),
         .status = get_text(r, json, is_index ? "IndexStatus" : "TableStatus"),
         .items = get_count(r, json, "ItemCount"),
@@ -124,6 +153,8 @@ static tc_err read_part(struct reader *r, struct tc_slice json, bool is_index,
         p->status = TC_SLICE_LIT("ACTIVE");
     if (p->name.len == 0)
         return TC_EINVAL;
+    if (kind == DEFINITION_VECTOR)
+        return read_vector(r, json, p);
     return read_keys(r, json_view_get(json, "KeySchema"), is_index ? API_INDEX_KEY_ATTRS_MAX : 1,
                      p);
 }
@@ -143,16 +174,15 @@ static tc_err read_projection(struct reader *r, struct tc_slice json, struct def
     return p->projection.len > 0 ? TC_OK : TC_EINVAL;
 }
 
-static tc_err add_indexes(struct reader *r, struct tc_slice list, bool is_local,
+static tc_err add_indexes(struct reader *r, struct tc_slice list, enum definition_kind kind,
                           struct definition *d) {
     for (struct json_cursor c = json_view_open(list, r->arena); json_view_next(&c);) {
         /* Its attributes may have left AttributeDefinitions already. */
         if (equals(get_text(r, c.value, "IndexStatus"), "DELETING"))
             continue;
         struct definition_part *p = &d->indexes[d->index_count];
-        TC_TRY(read_part(r, c.value, true, p));
+        TC_TRY(read_part(r, c.value, kind, p));
         TC_TRY(read_projection(r, json_view_get(c.value, "Projection"), p));
-        p->is_local = is_local;
         for (size_t i = 0; i < d->index_count; i++)
             if (tc_slice_eq(d->indexes[i].name, p->name))
                 return TC_EINVAL;
@@ -162,14 +192,17 @@ static tc_err add_indexes(struct reader *r, struct tc_slice list, bool is_local,
 }
 
 static tc_err read_indexes(struct reader *r, struct tc_slice json, struct definition *d) {
-    const struct tc_slice local = json_view_get(json, "LocalSecondaryIndexes"),
-                          global = json_view_get(json, "GlobalSecondaryIndexes");
-    size_t locals, globals;
-    TC_TRY(count_elements(r, local, DEFINITION_INDEXES_MAX, &locals));
-    TC_TRY(count_elements(r, global, DEFINITION_INDEXES_MAX - locals, &globals));
-    d->indexes = tc_arena_calloc(r->arena, locals + globals + 1, sizeof *d->indexes);
-    TC_TRY(add_indexes(r, local, true, d));
-    return add_indexes(r, global, false, d);
+    size_t total = 0;
+    for (enum definition_kind kind = DEFINITION_LOCAL; kind < DEFINITION_KINDS; kind++) {
+        size_t count;
+        TC_TRY(count_elements(r, json_view_get(json, definition_kinds[kind].member),
+                              DEFINITION_INDEXES_MAX - total, &count));
+        total += count;
+    }
+    d->indexes = tc_arena_calloc(r->arena, total + 1, sizeof *d->indexes);
+    for (enum definition_kind kind = DEFINITION_LOCAL; kind < DEFINITION_KINDS; kind++)
+        TC_TRY(add_indexes(r, json_view_get(json, definition_kinds[kind].member), kind, d));
+    return TC_OK;
 }
 
 static void read_id(struct tc_slice json, struct definition *d) {
@@ -208,8 +241,7 @@ static tc_err read_settings(struct reader *r, struct tc_slice json, struct defin
     d->is_provisioned = !equals(billing, "PAY_PER_REQUEST") && d->table.provisioned_writes > 0;
     TC_TRY(count_elements(r, json_view_get(json, "Replicas"), SIZE_MAX, &replicas));
     d->is_global = replicas > 0;
-    return count_elements(r, json_view_get(json, "VectorIndexes"), SIZE_MAX,
-                          &d->vector_index_count);
+    return TC_OK;
 }
 
 tc_err definition_read(struct tc_slice description, struct tc_arena *arena,
@@ -218,7 +250,7 @@ tc_err definition_read(struct tc_slice description, struct tc_arena *arena,
     const struct tc_slice json = json_view_document(description);
     *ret = (struct definition){.arn = get_text(&r, json, "TableArn")};
     TC_TRY(read_attributes(&r, json_view_get(json, "AttributeDefinitions")));
-    TC_TRY(read_part(&r, json, false, &ret->table));
+    TC_TRY(read_part(&r, json, DEFINITION_TABLE, &ret->table));
     TC_TRY(read_indexes(&r, json, ret));
     read_id(json, ret);
     TC_TRY(read_stream(json, ret));

@@ -9,14 +9,14 @@
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/item/api_limits.h"
+#include "core/index/index.h"
 #include "migrate/state.h"
 
 /* The tag that a target has while a migration writes to it. */
 #define DEFINITION_MARK_KEY "tercet:migrating-from"
 
 enum {
-    DEFINITION_KEYS_MAX = 2 * API_INDEX_KEY_ATTRS_MAX,
+    DEFINITION_KEYS_MAX = 1 + INDEX_FILTERS_MAX, /* a SearchSchema is longer than any KeySchema */
     DEFINITION_INDEXES_MAX = 256, /* AWS raises its quota of 20 global indexes on request */
     DEFINITION_TAGS_MAX = 50,     /* without those that AWS assigns */
 };
@@ -25,10 +25,26 @@ struct definition_key {
     struct tc_slice name;
     char type; /* 'S', 'N' or 'B' */
     bool is_sort;
+    bool is_filter; /* an INLINE_FILTER of a vector index */
 };
+
+enum definition_kind {
+    DEFINITION_TABLE,
+    DEFINITION_LOCAL,
+    DEFINITION_GLOBAL,
+    DEFINITION_VECTOR,
+    DEFINITION_KINDS,
+};
+
+struct definition_kind_names {
+    const char *noun;   /* "local index" */
+    const char *member; /* "LocalSecondaryIndexes" */
+};
+extern const struct definition_kind_names definition_kinds[DEFINITION_KINDS];
 
 /* What a table and an index have in common. A number that the server omits is 0. */
 struct definition_part {
+    enum definition_kind kind;
     struct tc_slice name;
     struct tc_slice status; /* "ACTIVE" if the server reports none */
     struct definition_key keys[DEFINITION_KEYS_MAX];
@@ -38,10 +54,12 @@ struct definition_part {
     uint64_t provisioned_reads, provisioned_writes;
     bool has_maximum; /* of on-demand throughput */
     /* Only for an index. */
-    bool is_local;
     struct tc_slice projection;
     struct tc_slice *projected;
     size_t projected_count;
+    /* Only for a vector index. Its keys are its SearchSchema, which may be empty. */
+    struct tc_slice vector, distance;
+    uint64_t dimensions;
 };
 
 struct definition {
@@ -58,7 +76,6 @@ struct definition {
     bool is_protected;                  /* against deletion */
     bool is_provisioned;
     bool is_global;
-    size_t vector_index_count;
 };
 
 /* Read the untrusted member "Table" of a DescribeTable response. The result points into
@@ -71,7 +88,8 @@ TC_MUST_USE tc_err definition_read(struct tc_slice description, struct tc_arena 
  * `why`. */
 bool definition_same_keys(const struct definition *source, const struct definition *target,
                           struct tc_buf *why);
-/* Likewise for the indexes. The order of indexes and of projected attributes does not matter. */
+/* Likewise for the indexes. The order of indexes, projected attributes and the elements of a
+ * SearchSchema does not matter. */
 bool definition_same_indexes(const struct definition *source, const struct definition *target,
                              struct tc_buf *why);
 /* Append the keys, and the projection of an index, as in "pk (S), sk (N, sort key)". */

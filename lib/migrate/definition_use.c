@@ -5,6 +5,8 @@
 #include "base/name_text.h"
 #include "core/json/json_view.h"
 
+#include <inttypes.h>
+
 enum {
     READ_UNIT_BYTES = 4096,
     WRITE_UNIT_BYTES = 1024,
@@ -22,10 +24,17 @@ enum {
 /* ---- comparing */
 
 void definition_describe(const struct definition_part *part, struct tc_buf *out) {
+    const bool is_vector = part->kind == DEFINITION_VECTOR;
+    if (is_vector)
+        tc_buf_printf(out, "%s (%" PRIu64 " dimensions, %s)", tc_name_text(part->vector).text,
+                      part->dimensions, tc_name_text(part->distance).text);
     for (size_t i = 0; i < part->key_count; i++) {
         const struct definition_key *k = &part->keys[i];
-        tc_buf_printf(out, "%s%s (%c%s)", i ? ", " : "", tc_name_text(k->name).text, k->type,
-                      k->is_sort ? ", sort key" : "");
+        tc_buf_printf(out, "%s%s (%c%s)", i || is_vector ? ", " : "", tc_name_text(k->name).text,
+                      k->type,
+                      k->is_sort     ? ", sort key"
+                      : k->is_filter ? ", filter"
+                                     : "");
     }
     if (part->projection.len > 0)
         tc_buf_printf(out, ", projecting %s", tc_name_text(part->projection).text);
@@ -44,15 +53,28 @@ static bool projects_all_of(const struct definition_part *a, const struct defini
     return true;
 }
 
-static bool same_part(const struct definition_part *a, const struct definition_part *b) {
-    if (a->key_count != b->key_count)
-        return false;
-    for (size_t i = 0; i < a->key_count; i++)
-        if (!tc_slice_eq(a->keys[i].name, b->keys[i].name) || a->keys[i].type != b->keys[i].type ||
-            a->keys[i].is_sort != b->keys[i].is_sort)
+static bool same_key(const struct definition_key *a, const struct definition_key *b) {
+    return tc_slice_eq(a->name, b->name) && a->type == b->type && a->is_sort == b->is_sort &&
+           a->is_filter == b->is_filter;
+}
+
+/* Only the keys of a vector index may be in another position. */
+static bool has_keys_of(const struct definition_part *a, const struct definition_part *b) {
+    for (size_t i = 0; i < b->key_count; i++) {
+        bool found = false;
+        for (size_t at = 0; at < a->key_count; at++)
+            found |=
+                (at == i || a->kind == DEFINITION_VECTOR) && same_key(&a->keys[at], &b->keys[i]);
+        if (!found)
             return false;
-    return tc_slice_eq(a->projection, b->projection) && projects_all_of(a, b) &&
-           projects_all_of(b, a);
+    }
+    return true;
+}
+
+static bool same_part(const struct definition_part *a, const struct definition_part *b) {
+    return has_keys_of(a, b) && has_keys_of(b, a) && tc_slice_eq(a->projection, b->projection) &&
+           projects_all_of(a, b) && projects_all_of(b, a) && tc_slice_eq(a->vector, b->vector) &&
+           tc_slice_eq(a->distance, b->distance) && a->dimensions == b->dimensions;
 }
 
 static void describe_both(const struct definition_part *source,
@@ -75,15 +97,15 @@ bool definition_same_keys(const struct definition *source, const struct definiti
 static const struct definition_part *find_index(const struct definition *d,
                                                 const struct definition_part *like) {
     EACH_INDEX(x, d) {
-        if (x->is_local == like->is_local && tc_slice_eq(x->name, like->name))
+        if (x->kind == like->kind && tc_slice_eq(x->name, like->name))
             return x;
     }
     return NULL;
 }
 
 static void name_index(const struct definition_part *x, const char *rest, struct tc_buf *why) {
-    tc_buf_printf(why, "the %s index %s %s", x->is_local ? "local" : "global",
-                  tc_name_text(x->name).text, rest);
+    tc_buf_printf(why, "the %s %s %s", definition_kinds[x->kind].noun, tc_name_text(x->name).text,
+                  rest);
 }
 
 bool definition_same_indexes(const struct definition *source, const struct definition *target,
@@ -172,7 +194,8 @@ struct definition_warm definition_warm(const struct definition_part *part) {
     const uint64_t reads = max_u64(part->warm_reads, part->provisioned_reads);
     const uint64_t writes = max_u64(max_u64(part->warm_writes, part->provisioned_writes),
                                     divide_up(for_copy, WARM_STEP) * WARM_STEP);
-    if (part->is_local || (reads <= WARM_READS_DEFAULT && writes <= WARM_WRITES_DEFAULT))
+    if (part->kind == DEFINITION_LOCAL || part->kind == DEFINITION_VECTOR ||
+        (reads <= WARM_READS_DEFAULT && writes <= WARM_WRITES_DEFAULT))
         return (struct definition_warm){0};
     return (struct definition_warm){min_u64(max_u64(reads, WARM_READS_DEFAULT), WARM_MAX),
                                     min_u64(max_u64(writes, WARM_WRITES_DEFAULT), WARM_MAX)};
@@ -200,6 +223,25 @@ static void add_keys(const struct definition_part *p, struct tc_buf *out) {
         json_add_object(out, NULL);
         json_add_string(out, "AttributeName", p->keys[i].name);
         json_add_text(out, "KeyType", p->keys[i].is_sort ? "RANGE" : "HASH");
+        json_close(out, "}");
+    }
+    json_close(out, "]");
+}
+
+static void add_vector(const struct definition_part *x, struct tc_buf *out) {
+    json_add_object(out, "VectorAttribute");
+    json_add_string(out, "AttributeName", x->vector);
+    json_close(out, "}");
+    json_add_u64(out, "Dimensions", x->dimensions);
+    json_add_string(out, "DistanceFunction", x->distance);
+    if (x->key_count == 0)
+        return;
+    json_add_array(out, "SearchSchema");
+    for (size_t i = 0; i < x->key_count; i++) {
+        json_add_object(out, NULL);
+        json_add_string(out, "AttributeName", x->keys[i].name);
+        json_add_text(out, "SearchSchemaElementType",
+                      x->keys[i].is_filter ? "INLINE_FILTER" : "HASH");
         json_close(out, "}");
     }
     json_close(out, "]");
@@ -260,17 +302,20 @@ static void add_projection(const struct definition_part *x, struct tc_buf *out) 
 }
 
 /* CreateTable rejects an empty list. */
-static void add_indexes(const struct definition *d, bool is_local, bool is_warm,
+static void add_indexes(const struct definition *d, enum definition_kind kind, bool is_warm,
                         struct tc_buf *out) {
     size_t count = 0;
     EACH_INDEX(x, d) {
-        if (x->is_local != is_local)
+        if (x->kind != kind)
             continue;
         if (count++ == 0)
-            json_add_array(out, is_local ? "LocalSecondaryIndexes" : "GlobalSecondaryIndexes");
+            json_add_array(out, definition_kinds[kind].member);
         json_add_object(out, NULL);
         json_add_string(out, "IndexName", x->name);
-        add_keys(x, out);
+        if (kind == DEFINITION_VECTOR)
+            add_vector(x, out);
+        else
+            add_keys(x, out);
         add_projection(x, out);
         if (is_warm)
             add_warm(x, out);
@@ -287,8 +332,8 @@ void definition_write_create(const struct definition *d, const char *name, struc
     json_add_text(out, "BillingMode", "PAY_PER_REQUEST");
     add_attributes(d, out);
     add_keys(&d->table, out);
-    add_indexes(d, true, is_warm, out);
-    add_indexes(d, false, is_warm, out);
+    for (enum definition_kind kind = DEFINITION_LOCAL; kind < DEFINITION_KINDS; kind++)
+        add_indexes(d, kind, is_warm, out);
     json_add_nonempty(out, "TableClass", d->table_class);
     if (d->is_protected)
         json_add_bool(out, "DeletionProtectionEnabled", true);

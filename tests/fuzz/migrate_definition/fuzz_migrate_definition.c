@@ -20,7 +20,7 @@ static void check_copy(const struct definition *d, struct tc_slice tags, struct 
     TC_ASSERT(after.carried == definition_count_tags(tags, arena).carried);
     TC_ASSERT(after.reserved == 0 && !after.has_mark);
 
-    if (copy.index_count > 0) {
+    if (copy.index_count > 0 && copy.indexes[0].key_count > 0) {
         copy.indexes[0].keys[0].type = '?';
         TC_ASSERT(!definition_same_indexes(d, &copy, &why) && why.len > 0);
     }

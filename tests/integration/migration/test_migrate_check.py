@@ -92,7 +92,7 @@ def test_reports_settings_and_changes_nothing(cluster, db, migration):
 def test_what_only_dynamodb_has_and_the_estimates(cluster, db, migration):
     create(db, "large", StreamSpecification=STREAM)
     description = described_with(ItemCount=10_000_000, TableSizeBytes=40_960_000_000, Replicas=[{"RegionName": "eu-west-1"}],
-                                 VectorIndexes=[{"IndexName": "v"}], SSEDescription={"KMSMasterKeyArn": "arn:aws:kms:key\x1b[2J"},
+                                 SSEDescription={"KMSMasterKeyArn": "arn:aws:kms:key\x1b[2J"},
                                  OnDemandThroughput={"MaxWriteRequestUnits": 10})
     with Disguise(cluster, DescribeTable=description, GetResourcePolicy=lambda *_: error("AccessDeniedException"),
                   DescribeKinesisStreamingDestination=lambda *_: (200, {"KinesisDataStreamDestinations": [{"DestinationStatus": "ACTIVE"}]})) as source:
@@ -100,7 +100,7 @@ def test_what_only_dynamodb_has_and_the_estimates(cluster, db, migration):
         text = migration.run("check", "large", "--from", source.endpoints[0], "--read-units", "500").stdout
         assert check(migration, "large", source=source, options=("--read-units", "0"))["seconds"] is None
     table, = report["tables"]
-    assert findings(table, "not-carried").keys() == {"replicas", "vector indexes", "KMS key", "maximum throughput",
+    assert findings(table, "not-carried").keys() == {"replicas", "KMS key", "maximum throughput",
                                                      "Kinesis destination", "stream consumers"}
     assert findings(table, "unknown").keys() == {"resource policy"}
     assert report["read_units"] == {"copy": 10_000_000, "verify": 20_000_000} and report["seconds"] == 60_000

@@ -108,13 +108,12 @@ static void streams_and_settings(void **state) {
     (void)state;
     struct definition d =
         parse(TABLE(",'StreamSpecification':{'StreamEnabled':true,'StreamViewType':'NEW_IMAGE'},"
-                    "'LatestStreamArn':'arn','Replicas':[{}],'VectorIndexes':[{},{}],"
+                    "'LatestStreamArn':'arn','Replicas':[{}],"
                     "'ProvisionedThroughput':{'ReadCapacityUnits':7,'WriteCapacityUnits':3},"
                     "'OnDemandThroughput':{'MaxWriteRequestUnits':9}"));
     assert_string_equal(d.stream_arn, "arn");
     assert_string_equal(d.stream_view, "NEW_IMAGE");
     assert_true(d.is_global && d.is_provisioned && d.table.has_maximum);
-    assert_int_equal(d.vector_index_count, 2);
     assert_int_equal(d.table.provisioned_reads, 7);
 
     d = parse(TABLE(",'LatestStreamArn':'disabled','Replicas':[],'GlobalSecondaryIndexes':null,"
@@ -225,12 +224,52 @@ static void read_units(void **state) {
     costs(TABLE(",'ItemCount':1000,'TableSizeBytes':4097000"), 1001, 1001 + 2000);
 }
 
+#define VECTOR(attribute, dimensions, distance, rest)                                              \
+    ",'VectorIndexes':[{'IndexName':'near','VectorAttribute':{'AttributeName':'" attribute         \
+    "'},'Dimensions':" dimensions ",'DistanceFunction':'" distance "'," rest ALL "}]"
+#define ELEMENT(name, role) "{'AttributeName':'" name "','SearchSchemaElementType':'" role "'}"
+#define FILTER(name)        ELEMENT(name, "INLINE_FILTER")
+#define SEARCHED(elements)  VECTOR("v", "2", "COSINE", "'SearchSchema':[" elements "],")
+#define PLAIN_VECTOR        VECTOR("v", "2", "COSINE", "")
+#define FOUR(x)             x "," x "," x "," x
+#define VECTORS_DIFFER(source, target)                                                             \
+    "the vector index near has v (2 dimensions, COSINE)" source                                    \
+    ", projecting ALL in the source, but " target ", projecting ALL in the target"
+
+static void vector_indexes(void **state) {
+    (void)state;
+    rejects(TABLE(VECTOR("", "2", "COSINE", "")));
+    rejects(TABLE(VECTOR("v", "0", "COSINE", "")));
+    rejects(TABLE(SEARCHED(FILTER("undefined"))));
+    rejects(TABLE(SEARCHED(ELEMENT("b", "RANGE"))));
+    rejects(TABLE(SEARCHED(FOUR(FOUR(FILTER("b")) "," FILTER("b")))));
+
+    /* A vector index has no warm throughput, however large it is. */
+    creates(TABLE(VECTOR("v", "2", "COSINE", "'ItemCount':100000000,'SearchSchema':[],")), "[]",
+            true, CREATE(ATTRIBUTE("pk", "S"), PLAIN_VECTOR));
+    creates(TABLE(SEARCHED(FILTER("sk") "," ELEMENT("b", "HASH"))), "[]", true,
+            CREATE(DEFINED, SEARCHED(FILTER("sk") "," ELEMENT("b", "HASH"))));
+
+    compares(TABLE(SEARCHED(FILTER("sk") "," FILTER("b"))),
+             TABLE(SEARCHED(FILTER("b") "," FILTER("sk"))), "");
+    compares(TABLE(PLAIN_VECTOR), TABLE(GLOBAL(INDEX("near", HASH("b"), ALL))),
+             "the vector index near exists only in the source");
+    compares(TABLE(PLAIN_VECTOR), TABLE(VECTOR("w", "2", "COSINE", "")),
+             VECTORS_DIFFER("", "w (2 dimensions, COSINE)"));
+    compares(TABLE(PLAIN_VECTOR), TABLE(VECTOR("v", "3", "COSINE", "")),
+             VECTORS_DIFFER("", "v (3 dimensions, COSINE)"));
+    compares(TABLE(PLAIN_VECTOR), TABLE(VECTOR("v", "2", "EUCLIDEAN", "")),
+             VECTORS_DIFFER("", "v (2 dimensions, EUCLIDEAN)"));
+    compares(TABLE(SEARCHED(FILTER("b"))), TABLE(SEARCHED(ELEMENT("b", "HASH"))),
+             VECTORS_DIFFER(", b (B, filter)", "v (2 dimensions, COSINE), b (B)"));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(invalid_descriptions), cmocka_unit_test(ids),
         cmocka_unit_test(streams_and_settings), cmocka_unit_test(create_requests),
         cmocka_unit_test(comparisons),          cmocka_unit_test(warm_throughput),
-        cmocka_unit_test(read_units),
+        cmocka_unit_test(read_units),           cmocka_unit_test(vector_indexes),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     tc_arena_deinit(&arena);
