@@ -37,7 +37,8 @@
 #include "engine/vector/cache.h"
 
 static void on_tree_invalidated(struct replica *r) {
-    store__presplit_drop(r);
+    if (!(TC_MUTANT("presplit-survives-snapshot") && r->state == REPLICA_INSTALLING))
+        store__presplit_drop(r);
     store__views_lose(r);
     store__tails_reset(r);
     store__capture_forget(r);

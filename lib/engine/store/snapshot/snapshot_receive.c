@@ -2,7 +2,6 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/hash.h"
-#include "base/mutant.h"
 #include "base/probe.h"
 #include "base/reader.h"
 #include "engine/store/cluster/directory.h"
@@ -221,8 +220,7 @@ static tc_err begin_incoming(struct replica *r, const Tercet__Pb__SnapshotChunk 
     incoming->config_version = c->config_version;
     r->snapshot.incoming = incoming;
     r->state = REPLICA_INSTALLING;
-    if (!TC_MUTANT("presplit-survives-snapshot"))
-        r->store->hooks->tree_invalidated(r); /* presplit halves would miss the snapshot's data */
+    r->store->hooks->tree_invalidated(r); /* presplit halves would miss the snapshot's data */
     return TC_OK;
 }
 
