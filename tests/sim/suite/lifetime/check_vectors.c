@@ -156,8 +156,8 @@ static double distance_of(const struct search *s, uint32_t key, uint32_t stamp) 
 }
 
 static unsigned returned_attributes(const struct search *s) {
-    unsigned stored =
-        1U << LIFE_PARTITION_KEY | 1U << LIFE_SORT_KEY | life_schema_attributes(1U << s->index);
+    unsigned stored = 1U << LIFE_PARTITION_KEY | 1U << LIFE_SORT_KEY | 1U << LIFE_VECTOR |
+                      life_schema_attributes(1U << s->index);
     if (s->def->projection != INDEX_KEYS_ONLY)
         stored |= s->def->projection == INDEX_ALL ? EVERY_ATTRIBUTE : 1U << LIFE_STAMP;
     return stored & (s->projection ? s->projection : ~(1U << LIFE_VECTOR));
