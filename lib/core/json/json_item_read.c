@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "core/json/json_diag_private.h"
 #include "core/json/json_item_private.h"
+#include "core/number/number.h"
 
 #define INVALID "One or more parameter values were invalid: "
 
@@ -76,14 +77,49 @@ static tc_err read_bool(struct json_item *j, struct json_reader *r, enum item_ty
     return TC_OK;
 }
 
+/* Vectors are long lists of numbers. Read a list's next element if it is a valid number, spelled
+ * as SDKs spell it. Anything else is left to read_value. */
+static bool read_plain_number(struct json_item *j, struct json_reader *r) {
+    static const char head[] = "{\"N\":";
+    const uint8_t *at = r->at;
+    struct number n;
+    if (r->end - at < (ptrdiff_t)sizeof ", {\"N\": \"" || (!r->fresh && *at++ != ','))
+        return false;
+    at += *at == ' ';
+    if (memcmp(at, head, sizeof head - 1) != 0)
+        return false;
+    at += sizeof head - 1;
+    at += *at == ' ';
+    if (*at++ != '"')
+        return false;
+    const uint8_t *quote = memchr(at, '"', (size_t)(r->end - 1 - at));
+    if (quote == NULL || quote[1] != '}' ||
+        number_parse(tc_slice(at, (size_t)(quote - at)), &n, NULL) != TC_OK)
+        return false;
+    const size_t start = j->out->len;
+    uint8_t *to = tc_buf_reserve(j->out, 2 + sizeof n.bytes);
+    to[0] = ITEM_N;
+    to[1] = n.len;
+    for (size_t i = 0; i < n.len; i++)
+        to[2 + i] = n.bytes[i];
+    j->out->len += 2u + n.len;
+    (void)json__drop_excess(j, start);
+    r->at = quote + 2;
+    r->fresh = false;
+    return true;
+}
+
 static tc_err read_list(struct json_item *j, struct json_reader *r, unsigned level) {
     tc_err err = json_array_begin(r);
     if (err != TC_OK)
         return json__reject(j, r, "List", err);
     tc_buf_append_u8(j->out, ITEM_L);
     struct json_open open = json__open(j, /* is_item= */ false);
+    const bool may_nest = level < ITEM_DEPTH_MAX && r->depth < r->depth_max;
     for (;; open.count++) {
         bool more = false;
+        if (may_nest && read_plain_number(j, r))
+            continue;
         err = json_array_next(r, &more);
         if (err != TC_OK)
             return json__reject(j, r, "List", err);

@@ -34,7 +34,7 @@ struct mantissa {
     uint64_t zeros_leading; /* zeros between the point and the first non-zero digit */
 };
 
-static void add_digit(struct mantissa *m, uint8_t digit, bool after_point) {
+static inline void add_digit(struct mantissa *m, uint8_t digit, bool after_point) {
     m->seen_count++;
     if (digit == 0 && m->significant == 0) {
         m->zeros_leading += after_point;

@@ -1,0 +1,1 @@
+tc_test(core_json_numbers LINK core_json)
