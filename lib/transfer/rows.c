@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/name_text.h"
+#include "core/item/item_fits.h"
 #include "core/key/key.h"
 #include "transfer/format/ion_source.h"
 #include "transfer/format/json_row.h"
@@ -118,7 +119,7 @@ tc_err transfer_item_check(struct tc_slice item, const struct transfer_attribute
                            size_t count, char *why) {
     for (size_t i = 0; i < count; i++)
         TC_TRY(check_attribute(item, &attributes[i], why));
-    if (item_size_bytes(item) <= ITEM_BYTES_MAX)
+    if (item_fits(item))
         return TC_OK;
     (void)snprintf(why, TRANSFER_WHY_BYTES, "Item size has exceeded the maximum allowed size");
     return TC_EINVAL;

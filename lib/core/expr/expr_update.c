@@ -1,5 +1,7 @@
 #include "core/expr/expr_private.h"
 
+#include "core/item/item_fits.h"
+
 #define INVALID_PATH "The document path provided in the update expression is invalid for update"
 #define TOO_DEEP                                                                                   \
     "Nesting Levels have exceeded supported limits: Attributes in the item have nested levels "    \
@@ -225,7 +227,7 @@ static tc_err write_item(struct expr_eval *e, struct tc_slice trie, struct tc_sl
     uint8_t head[10];
     TC_TRY(apply_entries(e, trie, item_iter(base), 0, out, &count));
     expr__insert(out, start, head, expr__varint(head, count));
-    if (item_size_bytes(tc_slice_from(tc_buf_slice(out), start)) > ITEM_BYTES_MAX)
+    if (!item_fits(tc_slice_from(tc_buf_slice(out), start)))
         return expr__eval_fail(e, EXPR_TEXT_TOO_LARGE);
     return TC_OK;
 }

@@ -1,6 +1,7 @@
 /* Parses literals and parameters into the item encoding. */
 #include "core/partiql/partiql_private.h"
 
+#include "core/item/item_fits.h"
 #include "core/number/number.h"
 
 #define INVALID "One or more parameter values were invalid: "
@@ -172,7 +173,7 @@ tc_err partiql__parse_item(struct partiql_parser *p, struct tc_slice *ret_item) 
         return partiql__fail_at(p, "INSERT requires a single map, such as {'id': 1},", at);
     if (item_check(map.body) != TC_OK)
         return partiql__fail(p->diag, too_deep);
-    if (item_size_bytes(map.body) > ITEM_BYTES_MAX)
+    if (!item_fits(map.body))
         return partiql__fail(p->diag, too_large);
     *ret_item = map.body;
     return TC_OK;

@@ -2,6 +2,7 @@
  * iterate over, and must be the canonical encoding of their value. */
 #include "base/assert.h"
 #include "base/utf8.h"
+#include "core/item/item_fits.h"
 #include "core/json/json_item.h"
 #include "core/key/key.h"
 #include "core/number/number.h"
@@ -14,7 +15,7 @@ static void check_item(struct tc_slice item) {
     struct json_diag diag;
     struct tc_buf text = {0};
     struct tc_buf back = {0};
-    (void)item_size_bytes(item);
+    TC_ASSERT(item_size_bytes(item) <= ITEM_SIZE_PER_BYTE_MAX * item.len);
     json_item_write(&text, item);
     struct json_reader r = json_reader(tc_buf_slice(&text), &arena, JSON_ITEM_DEPTH);
     if (json_item_read(&j, &r, &back, &diag) == TC_OK)

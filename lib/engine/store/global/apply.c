@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/minmax.h"
 #include "core/item/capacity.h"
+#include "core/item/item_fits.h"
 #include "core/key/key.h"
 #include "engine/store/global/op.h"
 #include "engine/store/group/replication.h"
@@ -35,8 +36,7 @@ struct batch {
 /* ---- one row */
 
 static bool is_valid_item(struct tc_slice item) {
-    return item.len <= ITEM_ENCODED_BYTES_MAX && item_check(item) == TC_OK &&
-           item_size_bytes(item) <= ITEM_BYTES_MAX;
+    return item.len <= ITEM_ENCODED_BYTES_MAX && item_check(item) == TC_OK && item_fits(item);
 }
 
 static uint64_t size_of(struct tc_slice item) {

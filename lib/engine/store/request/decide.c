@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "core/expr/expr.h"
 #include "core/item/item.h"
+#include "core/item/item_fits.h"
 #include "core/key/key.h"
 
 void store__decision_deinit(struct store_decision *d) {
@@ -47,7 +48,7 @@ tc_err store__decide_check(const Tercet__Pb__ItemRequest *req, struct tc_buf *me
 static tc_err decide_put(const Tercet__Pb__ItemRequest *req, struct store_decision *d) {
     d->op = ENTRY_PUT;
     d->new_item = proto_slice(req->item);
-    if (item_size_bytes(d->new_item) > ITEM_BYTES_MAX)
+    if (!item_fits(d->new_item))
         return fail_with(&d->message, TC_ELIMIT, "Item size has exceeded the maximum allowed size");
     return TC_OK;
 }
@@ -62,7 +63,7 @@ static tc_err decide_update(const Tercet__Pb__ItemRequest *req, struct tc_slice 
         d->op = ENTRY_DELETE;
         return TC_OK;
     }
-    if (item_size_bytes(d->new_item) > ITEM_BYTES_MAX)
+    if (!item_fits(d->new_item))
         return fail_with(&d->message, TC_ELIMIT,
                          "Item size to update has exceeded the maximum allowed size");
     return TC_OK;

@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "core/global/version.h"
+#include "core/item/item_fits.h"
 #include "core/key/key.h"
 #include "core/number/number.h"
 #include "proto/bytes.h"
@@ -55,7 +56,7 @@ static const char *validate_row(const Tercet__Pb__TableDescriptor *d,
         return "a deletion has no version";
     if (item.len > 0 && item_check(item) != TC_OK)
         return "an item is malformed";
-    if (item.len > 0 && item_size_bytes(item) > ITEM_BYTES_MAX)
+    if (item.len > 0 && !item_fits(item))
         return "an item exceeds the maximum size";
     tc_buf_clear(scratch);
     const tc_err err =

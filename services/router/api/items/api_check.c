@@ -1,5 +1,6 @@
 /* Validation rules that involve several parameters of an item, query or batch operation, with
  * DynamoDB's messages. The executor checks everything that depends on the table's schema. */
+#include "core/item/item_fits.h"
 #include "router/api/decode/api_check_private.h"
 #include "router/api/decode/api_decode_private.h"
 
@@ -40,7 +41,7 @@ bool api__check_placeholders(struct api_decoder *d, const struct api_bindings *n
 }
 
 static bool check_item_size(struct api_decoder *d, struct tc_slice item) {
-    if (item.data == NULL || item_size_bytes(item) <= ITEM_BYTES_MAX)
+    if (item.data == NULL || item_fits(item))
         return true;
     d->is_final_text = true;
     return api_invalid(d, "Item size has exceeded the maximum allowed size");

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/sort.h"
+#include "core/item/item_fits.h"
 #include "router/exec/exec_checksum.h"
 #include "router/exec/exec_render.h"
 
@@ -222,7 +223,7 @@ static tc_err key_of(struct part *p) {
         return TC_EINVAL;
     }
     TC_TRY(exec__key_of_item(d, w->put->item, &p->key, diag));
-    if (item_size_bytes(w->put->item) <= ITEM_BYTES_MAX)
+    if (item_fits(w->put->item))
         return TC_OK;
     tc_buf_append_str(diag, "Item size has exceeded the maximum allowed size");
     return TC_EINVAL;

@@ -8,6 +8,7 @@
 #include "router/exec/indexes/exec_index.h"
 
 #include "base/mutant.h"
+#include "core/item/item_fits.h"
 #include "router/exec/exec_checksum.h"
 
 typedef void done_fn(struct route_call *c, tc_err err, const ProtobufCMessage *message,
@@ -130,7 +131,7 @@ static void send_put(struct exec_op *op) {
         exec__invalid(op);
         return;
     }
-    if (item_size_bytes(in->item) > ITEM_BYTES_MAX) {
+    if (!item_fits(in->item)) {
         exec__fail(op, API_VALIDATION, "Item size has exceeded the maximum allowed size");
         return;
     }
