@@ -7,6 +7,8 @@
 
 enum {
     KEY_OVERHEAD_BYTES = 32, /* its pointer, its header and the allocator's rounding */
+    /* Each searched HASH value needs a block, and adding one moves the cache's array of blocks. */
+    BLOCK_BYTES_MIN = 4096,
 };
 
 struct vector_block *vector_block_new(const struct vector_shape *shape, struct tc_slice start) {
@@ -33,7 +35,8 @@ void vector_block_free(struct vector_block *b) {
 size_t vector_block_bytes(const struct vector_block *b) {
     const size_t row_bytes = vector_code_bytes(b->shape) + sizeof *b->scales +
                              b->shape->filter_count * sizeof(uint64_t) + KEY_OVERHEAD_BYTES;
-    return sizeof *b + b->start.cap + b->end.cap + b->cap * row_bytes + b->key_bytes;
+    return max_u64(sizeof *b + b->start.cap + b->end.cap + b->cap * row_bytes + b->key_bytes,
+                   BLOCK_BYTES_MIN);
 }
 
 struct tc_slice vector_block_key(const struct vector_block *b, size_t row) {
