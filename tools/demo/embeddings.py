@@ -35,12 +35,20 @@ def summary(package: dict[str, str]) -> str:
     return (package.get("Description") or package.get("Description-en") or package["Package"]).split("\n")[0]
 
 
+def download(name: str) -> str:
+    """Returns the path of one of the model's files."""
+    try:
+        return str(huggingface_hub.hf_hub_download(MODEL, name))
+    except OSError as error:
+        sys.exit(f"Cannot download {MODEL} from Hugging Face: {error}")
+
+
 class Model:
     def __init__(self) -> None:
-        self.tokenizer = tokenizers.Tokenizer.from_file(huggingface_hub.hf_hub_download(MODEL, "tokenizer.json")).compile()
+        self.tokenizer = tokenizers.Tokenizer.from_file(download("tokenizer.json")).compile()
         options = onnxruntime.SessionOptions()
         options.add_session_config_entry("session.intra_op.allow_spinning", "0")  # Idle threads leave the CPU to the cluster.
-        self.session = onnxruntime.InferenceSession(huggingface_hub.hf_hub_download(MODEL, "onnx/model.onnx"), options)
+        self.session = onnxruntime.InferenceSession(download("onnx/model.onnx"), options)
 
     def tokenize(self, text: str) -> list[int]:
         encoded = self.tokenizer.encode(text)

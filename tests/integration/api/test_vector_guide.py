@@ -32,6 +32,10 @@ def test_the_package_search(cluster, db, tmp_path):
     assert any("puzzle" in summary.lower() for _, summary in hits[3:])
     assert {db.get_item(TableName="packages", Key={"package": {"S": name}})["Item"]["category"]["S"] for name, _ in hits[3:]} == {"games"}
 
+    offline = subprocess.run([tmp_path / "build/demo/bin/python", ROOT / "tools/demo/search.py", "find", "mail", "--endpoint", cluster.endpoints[0]],
+                             capture_output=True, text=True, timeout=300, env={"HOME": str(tmp_path), "HF_HUB_OFFLINE": "1"})
+    assert offline.returncode == 1 and "Cannot download" in offline.stderr and "Traceback" not in offline.stderr, offline.stderr
+
 
 def test_the_python_examples(db, monkeypatch, capsys):
     monkeypatch.setattr(boto3, "client", lambda _: db)
