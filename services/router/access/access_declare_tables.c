@@ -149,5 +149,3 @@ void access__global_table(struct access_request *a) {
     struct tc_slice path = ACCESS_JOIN(a, TC_SLICE_LIT("global-table/"), in->resource);
     access__need(a, a->req->op->name, access__arn(a, TC_SLICE_EMPTY, path));
 }
-
-/* The decoder discards the name of the index, since no table has a vector index. */

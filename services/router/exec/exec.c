@@ -55,8 +55,10 @@ void exec__route_call(const struct exec_op *op, struct route_call *call) {
 }
 
 void exec__route_find(struct exec_op *op) {
-    /* Only the router can reject a whole batch for an item that violates an index. */
-    op->find.wants_all_indexes = op->req->op->op == API_OP_BATCH_WRITE_ITEM;
+    /* Only the router can reject a whole batch for an item that violates an index. A search of a
+     * replaced index would wait for its deleted partitions until the deadline. */
+    op->find.wants_all_indexes =
+        op->req->op->op == API_OP_BATCH_WRITE_ITEM || op->req->op->op == API_OP_SEARCH;
     op->find.trace = op->req->trace;
     route_find(op->exec->route, &op->find);
 }

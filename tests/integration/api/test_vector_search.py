@@ -267,7 +267,7 @@ def test_searches_follow_writes(cluster: Cluster) -> None:
 
 def test_another_router_notices_a_replaced_index(cluster: Cluster) -> None:
     table = create(cluster, "vs-replaced", [definition("EUCLIDEAN", 1)], [point(1, [1])])
-    other = Table(cluster.client(1), table.name)
+    other = Table(cluster.client(1, retries={"total_max_attempts": 1}), table.name)
     other.wait_for_keys([1], [0])
 
     def update(change: Json, statuses: list[str]) -> None:
@@ -277,6 +277,10 @@ def test_another_router_notices_a_replaced_index(cluster: Cluster) -> None:
     update({"Delete": {"IndexName": "EUCLIDEAN"}}, [])
     assert table.error([0]) == "The table does not have the specified index: EUCLIDEAN"
     table.db.put_item(TableName=table.name, Item=point(2, [3, 4]))
+    update({"Create": definition("EUCLIDEAN", 2)}, ["ACTIVE"])
+    other.wait_for_keys([2], [0, 0])
+    # This time, the search is also valid for the index that the other router has cached.
+    update({"Delete": {"IndexName": "EUCLIDEAN"}}, [])
     update({"Create": definition("EUCLIDEAN", 2)}, ["ACTIVE"])
     other.wait_for_keys([2], [0, 0])
 
