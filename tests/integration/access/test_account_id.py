@@ -7,6 +7,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -143,6 +144,7 @@ def test_no_policy_is_misread_without_the_system_tables(cluster: Cluster) -> Non
     with extra_router(cluster, f"--account-id={ACCOUNT}"):  # a new router gets the table's policy from memds
         expect(ROOT_KEY, "AccessDeniedException")
     cluster.kill(*victims)
+    time.sleep(2)  # a surviving leader serves the system tables until its lease of one second ends
     with extra_router(cluster, WITH_KEY, f"--account-id={ACCOUNT}"):
         expect(key, "AccessDeniedException")
     with extra_router(cluster, WITH_KEY) as router:
