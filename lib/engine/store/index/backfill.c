@@ -307,6 +307,25 @@ _Static_assert((EXPIRY_ROWS_MAX + 2) * BTREE_KEY_BYTES_MAX <= PAXOS_BODY_BYTES_M
 typedef bool visit_fn(struct store_outbox *o, const struct backfill_task *t, struct tc_slice key,
                       struct tc_slice item, void *user);
 
+/* Under a test's index lag, an item whose row waits in the outbox is left to the outbox. */
+static tc_err check_lagging(struct replica *r, const struct backfill_task *t, struct tc_slice key,
+                            bool *ret_is_lagging) {
+    struct tc_buf at = {0};
+    struct tc_slice value;
+    struct index_outbox row;
+    *ret_is_lagging = false;
+    if (t->id == STORE_BACKFILL_EXPIRY || store__outbox_lag_ns(r) == 0)
+        return TC_OK;
+    index_outbox_key(key, &at);
+    const tc_err err = store__read_applied(r, tc_buf_slice(&at), &value);
+    tc_buf_deinit(&at);
+    if (err != TC_OK || value.len == 0)
+        return err;
+    TC_TRY(index_outbox_decode(value, &row));
+    *ret_is_lagging = index_outbox_is_marked(&row, t->id);
+    return TC_OK;
+}
+
 static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, visit_fn *visit,
                          void *user) {
     struct store_backfill *b = &o->backfill;
@@ -320,11 +339,14 @@ static tc_err scan_items(struct store_outbox *o, const struct backfill_task *t, 
     lsm_cursor_init(&c, o->r->tree);
     tc_err err = store__span_first(&span, &c);
     for (int looks = 0; err == TC_OK && room && looks < STORE_BACKFILL_SCAN_MAX; looks++) {
-        err = lsm_cursor_value(&c, &item);
+        bool is_lagging;
+        err = check_lagging(o->r, t, tc_buf_slice(&c.key), &is_lagging);
+        if (err == TC_OK)
+            err = lsm_cursor_value(&c, &item);
         if (err != TC_OK)
             break;
-        room =
-            visit(o, t, tc_buf_slice(&c.key), item, user) && !store__slice_is_over(o->r->store, 0);
+        room = (is_lagging || visit(o, t, tc_buf_slice(&c.key), item, user)) &&
+               !store__slice_is_over(o->r->store, 0);
         b->next_items++;
         tc_buf_clear(&b->next);
         tc_buf_append_slice(&b->next, tc_buf_slice(&c.key));

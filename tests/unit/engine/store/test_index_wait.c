@@ -124,6 +124,23 @@ static void an_index_lag_delays_the_rows_but_not_the_response(void **state) {
     assert_int_equal(count_pending(c), 0);
 }
 
+/* A backfill stays open for a while after its last item, and then looks for further ones. */
+static void a_backfill_does_not_overtake_an_index_lag(void **state) {
+    struct cluster *c = *state;
+    held.rows = 0;
+    c->on_rows = hold_rows;
+    index_put(c, GID, ROW("a", "q"));
+    index_install_timing(c, 1, (struct index_test_timing){.index_lag_ms = 4000});
+    cluster_run(c, 500);
+    respond_to_held_rows(c, TC_OK);
+    index_put(c, GID, ITEM("a", "2", "5", ",\"g\":{\"S\":\"q\"}"));
+    cluster_run(c, 3000);
+    assert_int_equal(held.rows, 0);
+    cluster_run(c, 1500);
+    assert_int_equal(held.rows, 1);
+    respond_to_held_rows(c, TC_OK);
+}
+
 /* The row in flight reflects the item before the second write, so that write keeps waiting. */
 static void an_older_row_does_not_release_a_newer_write(void **state) {
     struct cluster *c = *state;
@@ -305,6 +322,7 @@ int index_wait_tests(void) {
     const struct CMUnitTest tests[] = {
         INDEX_WAIT_TEST(a_response_waits_for_its_index_rows),
         INDEX_WAIT_TEST(an_index_lag_delays_the_rows_but_not_the_response),
+        INDEX_WAIT_TEST(a_backfill_does_not_overtake_an_index_lag),
         INDEX_WAIT_TEST(an_older_row_does_not_release_a_newer_write),
         INDEX_WAIT_TEST(an_unresponsive_index_delays_one_write),
         INDEX_WAIT_TEST(a_rejection_ends_the_wait),
