@@ -226,6 +226,8 @@ def test_item_count_is_current(db):
         fill(db, "counted", total)
         table = db.describe_table(TableName="counted")["Table"]
         assert (table["ItemCount"], table["GlobalSecondaryIndexes"][0]["ItemCount"]) == (total, total)
+    db.transact_write_items(TransactItems=[{"Put": {"TableName": "counted", "Item": item(n)}} for n in range(40, 140)])
+    assert db.describe_table(TableName="counted")["Table"]["GlobalSecondaryIndexes"][0]["ItemCount"] == 140
 
 
 def test_a_backup_is_restored_at_once(db):

@@ -104,6 +104,7 @@ struct describing {
     exec_described described;
     Tercet__Pb__TableDescriptor *descriptor;
     uint64_t wait_left_ns; /* time left to wait for a creation or deletion */
+    bool awaits_count;
 };
 
 static void drop_described(void *state) {
@@ -125,6 +126,11 @@ static void count_read(struct route_call *call, tc_err err, const ProtobufCMessa
     else
         exec__storage_error(op, err, NULL);
     exec__count_free(count);
+}
+
+static void read_count(struct exec_op *op) {
+    const struct describing *s = op->state;
+    exec__count_read(op, s->descriptor->table_id, count_read);
 }
 
 /* Restores and imports are excluded, because they may take hours. */
@@ -150,12 +156,10 @@ static void table_read(struct route_call *call, tc_err err, const ProtobufCMessa
         return;
     }
     route_learn_table(op->exec->route, s->descriptor);
-    exec__count_read(op, s->descriptor->table_id, count_read);
-}
-
-static void read_table(struct exec_op *op) {
-    const struct describing *s = op->state;
-    exec__table_read(op, s->table_name, table_read);
+    if (s->awaits_count)
+        exec__await_count(op, s->descriptor, read_count);
+    else
+        read_count(op);
 }
 
 void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_described described,
@@ -164,13 +168,11 @@ void exec__table_describe(struct exec_op *op, struct tc_slice name, exec_describ
     TC_ASSERT(s != NULL);
     s->table_name = name;
     s->described = described;
+    s->awaits_count = waits;
     s->wait_left_ns = waits ? STATUS_WAIT_NS : 0;
     op->state = s;
     op->free_state = drop_described;
-    if (waits)
-        exec__await_count(op, name, read_table);
-    else
-        read_table(op);
+    exec__table_read(op, name, table_read);
 }
 
 /* ---- helpers for changing a record */

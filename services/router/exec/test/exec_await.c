@@ -7,6 +7,7 @@
 #include "router/exec/exec_calls.h"
 #include "router/exec/replicas/exec_replica_view.h"
 #include "router/exec/streams/exec_settle.h"
+#include "router/exec/test/exec_faults_private.h"
 
 #define MS_NS UINT64_C(1000000)
 
@@ -139,9 +140,39 @@ void exec__await_table(struct exec_op *op, Tercet__Pb__TableDescriptor *d,
     start_wait(op, tc_slice_str(d->name), d, then);
 }
 
-void exec__await_count(struct exec_op *op, struct tc_slice table,
+/* ---- counts */
+
+struct awaited_count {
+    struct exec_drain drain;
+    struct tc_slice table;
+    void (*then)(struct exec_op *op);
+};
+
+/* A table whose partitions do not respond must still be described. */
+static void on_indexes_current(struct exec_drain *drain, tc_err err) {
+    const struct awaited_count *w = TC_CONTAINER(drain, struct awaited_count, drain);
+    (void)err;
+    renew_deadline(drain->user);
+    start_wait(drain->user, w->table, /* d= */ NULL, w->then);
+}
+
+/* Not every write has waited for its index rows: a transaction never does. */
+void exec__await_count(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                        void (*then)(struct exec_op *op)) {
-    start_wait(op, table, /* d= */ NULL, then);
+    const bool lags = d->test_timing && d->test_timing->index_lag_ms > 0;
+    if (!op->exec->is_test || d->n_indexes == 0 || lags || is_changing(d)) {
+        start_wait(op, tc_slice_str(d->name), /* d= */ NULL, then);
+        return;
+    }
+    struct awaited_count *w = tc_arena_alloc(op->req->arena, sizeof *w);
+    TC_ASSERT(w != NULL);
+    *w = (struct awaited_count){.drain = {.route = op->exec->route,
+                                          .table_id = d->table_id,
+                                          .done = on_indexes_current,
+                                          .user = op},
+                                .table = tc_slice_str(d->name),
+                                .then = then};
+    exec__drain(&w->drain);
 }
 
 /* ---- backups */

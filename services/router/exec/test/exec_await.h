@@ -17,8 +17,10 @@ enum {
  * at once. */
 void exec__await_table(struct exec_op *op, Tercet__Pb__TableDescriptor *d,
                        void (*then)(struct exec_op *op));
-/* In test mode, have autoadmin bring the table's item count up to date before calling `then`. */
-void exec__await_count(struct exec_op *op, struct tc_slice table, void (*then)(struct exec_op *op));
+/* In test mode, bring the item counts of the table and its indexes up to date before calling
+ * `then`. `d` must stay valid until then. */
+void exec__await_count(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
+                       void (*then)(struct exec_op *op));
 /* In test mode, wait likewise until a new backup is no longer CREATING. `r` must live as long as
  * the request. Overwrites op->substep. */
 typedef void exec_backup_done(struct exec_op *op, const Tercet__Pb__BackupRecord *r,
