@@ -4,11 +4,13 @@
 #include "base/assert.h"
 #include "base/reader.h"
 #include "core/index/index_aux.h"
+#include "core/index/index_private.h"
 #include "core/index/index_vector.h"
 #include "core/item/capacity.h"
 #include "core/number/number.h"
 
-/* The row that the old or new item has in one index. An empty key means that it has none. */
+/* The row that the old or new item has in one index. An empty key means that it has none. The row
+ * of a vector index is only an outline, because the outbox builds the real one. */
 struct view {
     struct tc_slice key; /* allocated in scratch */
     struct tc_slice row; /* valid until the next index is processed */
@@ -56,7 +58,7 @@ static tc_err view_of(struct derivation *d, const struct index_def *def, struct 
         return TC_OK;
     }
     tc_buf_clear(row);
-    index_row_item(d->s, def, item, row);
+    index__row_outline(d->s, def, item, row);
     ret->row = tc_buf_slice(row);
     return TC_OK;
 }
@@ -112,11 +114,19 @@ static tc_err change_global(struct derivation *d, uint8_t id, const struct view 
     return index_outbox_add(&d->outbox, (struct index_outbox_ref){id, before->key});
 }
 
+static bool is_unchanged(const struct derivation *d, const struct index_def *def,
+                         const struct view *before, const struct view *after) {
+    if (!tc_slice_eq(before->key, after->key) || !tc_slice_eq(before->row, after->row))
+        return false;
+    return !index_is_vector(def) || after->key.len == 0 ||
+           index__same_vector(def, d->w->old_item, d->w->new_item);
+}
+
 static tc_err derive_index(struct derivation *d, const struct index_def *def) {
     struct view before, after;
     TC_TRY(view_of(d, def, d->w->old_item, d->w->old_bytes, &d->rows[0], &before));
     TC_TRY(view_of(d, def, d->w->new_item, d->w->new_bytes, &d->rows[1], &after));
-    if (tc_slice_eq(before.key, after.key) && tc_slice_eq(before.row, after.row))
+    if (is_unchanged(d, def, &before, &after))
         return TC_OK;
     before.bytes = size_of(before.row, before.bytes);
     after.bytes = size_of(after.row, after.bytes);

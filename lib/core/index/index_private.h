@@ -21,5 +21,10 @@ bool index__append_home(struct tc_buf *out, struct tc_slice base_key, uint8_t ki
 /* Check the vector and the filter attributes of a vector index, like index_item_check. */
 bool index__vector_attrs_check(const struct index_schema *s, const struct index_def *def,
                                struct tc_slice item, struct tc_slice kept, struct index_fault *ret);
+/* Like index_row_item, but the packed vector is all zeros, which saves converting its numbers. */
+void index__row_outline(const struct index_schema *s, const struct index_def *def,
+                        struct tc_slice item, struct tc_buf *out);
+/* Return true if two items with a row in the vector index have the same packed vector. */
+bool index__same_vector(const struct index_def *def, struct tc_slice item, struct tc_slice other);
 
 #endif

@@ -148,14 +148,18 @@ static bool is_projected(const struct index_schema *s, const struct index_def *d
     return false;
 }
 
-static void append_packed_vector(struct item_value list, struct tc_buf *out) {
+static void append_packed_vector(struct item_value list, bool is_outline, struct tc_buf *out) {
+    const size_t bytes = item_value_count(list) * INDEX_VECTOR_ELEMENT_BYTES;
     tc_buf_append_u8(out, ITEM_B);
-    tc_buf_append_varint(out, item_value_count(list) * INDEX_VECTOR_ELEMENT_BYTES);
-    index_vector_pack(list, out);
+    tc_buf_append_varint(out, bytes);
+    if (is_outline)
+        memset(tc_buf_extend(out, bytes), 0, bytes);
+    else
+        index_vector_pack(list, out);
 }
 
-void index_row_item(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
-                    struct tc_buf *out) {
+static void append_row(const struct index_schema *s, const struct index_def *def,
+                       struct tc_slice item, bool is_outline, struct tc_buf *out) {
     if (index_row_is_item(def)) {
         tc_buf_append_slice(out, item);
         return;
@@ -175,8 +179,18 @@ void index_row_item(const struct index_schema *s, const struct index_def *def, s
         tc_buf_append_varint(out, name.len);
         tc_buf_append_slice(out, name);
         if (is_vector)
-            append_packed_vector(v, out);
+            append_packed_vector(v, is_outline, out);
         else
             tc_buf_append_slice(out, v.encoded);
     }
+}
+
+void index_row_item(const struct index_schema *s, const struct index_def *def, struct tc_slice item,
+                    struct tc_buf *out) {
+    append_row(s, def, item, /* is_outline= */ false, out);
+}
+
+void index__row_outline(const struct index_schema *s, const struct index_def *def,
+                        struct tc_slice item, struct tc_buf *out) {
+    append_row(s, def, item, /* is_outline= */ true, out);
 }

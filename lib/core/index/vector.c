@@ -1,6 +1,7 @@
 #include "core/index/index_vector.h"
 
 #include "base/assert.h"
+#include "core/index/index_private.h"
 #include "core/item/item_cursor.h"
 #include "core/number/number_float.h"
 
@@ -48,4 +49,23 @@ void index_vector_pack(struct item_value list, struct tc_buf *out) {
         const uint32_t element = number_float_bits(number);
         memcpy(to + i * sizeof element, &element, sizeof element);
     }
+}
+
+static struct tc_slice elements_of(const struct index_def *def, struct tc_slice item) {
+    struct item_value list;
+    const bool has_vector = item_get(item, def->vector.attribute, &list);
+    TC_ASSERT(has_vector);
+    return item_value_iter(list).rest;
+}
+
+bool index__same_vector(const struct index_def *def, struct tc_slice item, struct tc_slice other) {
+    const struct tc_slice ours = elements_of(def, item), theirs = elements_of(def, other);
+    struct item_cursor a = item_cursor(ours), b = item_cursor(theirs);
+    struct tc_slice x, y;
+    if (tc_slice_eq(ours, theirs))
+        return true;
+    while (take_number(&a, &x) && take_number(&b, &y))
+        if (!tc_slice_eq(x, y) && number_float_bits(x) != number_float_bits(y))
+            return false;
+    return true;
 }

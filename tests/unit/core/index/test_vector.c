@@ -161,6 +161,13 @@ static void only_a_changed_row_is_sent_and_charged(void **state) {
     assert_int_equal(charge_of(ITEM(VECTOR("1", "2")), ITEM(VECTOR("1", "3"))), 1024);
     assert_int_equal(charge_of(ITEM(VECTOR("1", "2")), ITEM("\"x\":{\"N\":\"1\"}")), 1024);
     assert_int_equal(charge_of(ITEM(VECTOR("1", "2")), ITEM(VECTOR("1", "2.000000001"))), 0);
+    assert_int_equal(charge_of(ITEM(VECTOR("1", "2")), ITEM(VECTOR("1.000000001", "3"))), 1024);
+    assert_int_equal(charge_of(ITEM(VECTOR("1", "2")), ITEM(VECTOR("-1", "2"))), 1024);
+    assert_int_equal(
+        charge_of(ITEM(VECTOR("1", "2")), ITEM(VECTOR("1", "2") ",\"x\":{\"N\":\"1\"}")), 0);
+    assert_int_equal(
+        charge_of(ITEM(VECTOR("1", "2")), ITEM(VECTOR("1", "2") ",\"f\":{\"S\":\"\"}")), 1024);
+    assert_int_equal(charge_of(ITEM(VECTOR("1", "1e39")), ITEM("\"x\":{\"N\":\"1\"}")), 0);
 }
 
 int vector_tests(void) {
