@@ -2,6 +2,7 @@
 
 #include "cluster/admin/hot_keys.h"
 #include "cluster/emit/emit.h"
+#include "schema/change.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -101,6 +102,11 @@ int hot_keys_print(struct cluster *c, const struct records *records, const char 
         fprintf(stderr, "tercet: the record of table '%.*s' is damaged\n", TC_SLICE_ARGS(table));
     else if (!hot_keys_find_subject(d, index, &s.hot))
         fprintf(stderr, "tercet: there is no table or global index %s\n", name);
+    else if (index.len > 0 && schema_find_index(d, index)->vector)
+        fprintf(stderr,
+                "tercet: %s is a vector index, which has no Contributor Insights. Run `tercet hot` "
+                "without a name to see its busy partitions.\n",
+                name);
     else if (s.hot.mode == TERCET__PB__INSIGHTS_MODE__INSIGHTS_OFF)
         code = report_insights_disabled(&s, (const char *)index.data);
     else

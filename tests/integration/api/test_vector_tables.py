@@ -143,6 +143,8 @@ def test_it_is_no_secondary_index(cluster: Cluster, db: Any, shared: str) -> Non
     assert refusal(db.query, **near, KeyConditionExpression="pk = :k", ExpressionAttributeValues={":k": {"S": "a"}}) == (
         "ValidationException", "Query operation not supported on this index type.")
     assert refusal(db.update_contributor_insights, **near, ContributorInsightsAction="ENABLE")[0] == "ResourceNotFoundException"
+    hot = cluster.tercet("hot", f"{shared}/near", "--data", cluster.data, check=False)
+    assert hot.returncode == 1 and "is a vector index" in hot.stderr and "update-contributor-insights" not in hot.stderr
     assert refusal(cluster.client(service="application-autoscaling").register_scalable_target, ServiceNamespace="dynamodb", MinCapacity=1,
                    MaxCapacity=2, ResourceId="table/shared/index/near", ScalableDimension="dynamodb:index:ReadCapacityUnits")[0] == "ValidationException"
 
