@@ -1,6 +1,7 @@
 """`tercet restore` with a table whose deletion did not reach the archive."""
 import os
 import signal
+import time
 
 from conftest import make_table, start, unarchived, wait_for
 from test_archive_owner import QUICK, wait_for_restore_point, write
@@ -22,13 +23,14 @@ def test_a_table_deleted_while_a_node_is_down_needs_no_consent(request):
         cluster.kill("storage-c")
         wait_for_restore_point(cluster.data / "archive")
         os.kill(cluster.pid("scrubber-a"), signal.SIGSTOP)  # so that it has a newer point to record after the deletion
+        stopped_ms = time.time() * 1000  # it may still record a point that it computed before this
         for key in "abc":
             write(db, "orders", [key])
             wait_for("the archive to advance", 60, lambda: not unarchived(replicas("orders")))
         cluster.kill("archiver-a")
         db.delete_table(TableName="orders")
         wait_for("the replicas to be removed", 60, lambda: not replicas("orders"))
-        before = newest_point()
+        before = max(stopped_ms, newest_point())
         os.kill(cluster.pid("scrubber-a"), signal.SIGCONT)
         wait_for("another restore point", 30, lambda before=before: newest_point() > before)
         lose_everything(cluster)
