@@ -140,6 +140,10 @@ void vector_filter_deinit(struct vector_filter *f) {
     tc_buf_deinit(&f->values);
 }
 
+size_t vector_filter_bytes(const struct vector_filter *f) {
+    return f->count * sizeof *f->steps + f->values.len;
+}
+
 /* ---- evaluating */
 
 /* A bit for each of 64 consecutive rows. */

@@ -2,7 +2,8 @@
  *
  * A column holds a 64-bit cell for each row, and every test selects a range of cells. The cell of a
  * number preserves the order of doubles. That of a string or binary value is a hash, so the values
- * themselves are compared before a row is returned.
+ * themselves are compared before a row is returned. Under a negation, a collision of two hashes
+ * would hide a row.
  */
 #ifndef TC_ENGINE_VECTOR_FILTER_H
 #define TC_ENGINE_VECTOR_FILTER_H
@@ -30,6 +31,7 @@ uint64_t vector_cell(struct item_value value);
 TC_MUST_USE tc_err vector_filter_init(struct vector_filter *f, const struct vector_shape *shape,
                                       const Tercet__Pb__VectorSearch *request);
 void vector_filter_deinit(struct vector_filter *f);
+size_t vector_filter_bytes(const struct vector_filter *f);
 
 bool vector_filter_matches(const struct vector_filter *f, const struct vector_row *row);
 /* List the rows in [from, to) whose cells match, and return their number. */

@@ -58,6 +58,13 @@ void vector_search_deinit(struct vector_search *s) {
     tc_buf_deinit(&s->successor);
 }
 
+size_t vector_search_bytes(const struct vector_search *s) {
+    const size_t query_bytes =
+        vector_code_bytes(s->query.shape) * (sizeof *s->query.elements + sizeof *s->query.code);
+    return query_bytes + vector_filter_bytes(&s->filter) + s->projection.len + s->hits.bytes +
+           s->candidates.cap * sizeof *s->candidates.at + s->scratch[0].cap + s->scratch[1].cap;
+}
+
 static void advance(struct vector_search *s, struct tc_slice to) {
     tc_buf_set(&s->position, to);
     s->is_at_end = tc_slice_eq(to, tc_buf_slice(&s->end));

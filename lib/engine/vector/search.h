@@ -61,6 +61,8 @@ TC_MUST_USE tc_err vector_search_init(struct vector_search *s, struct vector_cac
                                       const Tercet__Pb__RangeRequest *request,
                                       struct tc_slice start, struct tc_slice end);
 void vector_search_deinit(struct vector_search *s);
+/* Estimate the memory that the search holds between its steps. */
+size_t vector_search_bytes(const struct vector_search *s);
 /* Search one block, or read a few rows. Returns TC_OK if more steps are needed.
  *    Errors   TC_EEND      the hits are complete
  *             TC_EPENDING  continue when the source has finished its reads

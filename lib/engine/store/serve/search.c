@@ -16,7 +16,7 @@
 #include "engine/vector/search.h"
 
 enum {
-    PAUSED_BYTES_MAX = 128 << 20, /* the hits and filters of a store's paused searches */
+    PAUSED_BYTES_MAX = 128 << 20, /* the memory of a store's paused searches */
     /* The bytes that count as one byte of an ordinary read. With these, a partition's default
      * throughput is about what one thread can search. */
     CODE_BYTES_PER_BYTE = 512,
@@ -147,7 +147,7 @@ static void expire_search(struct store *s, uint64_t token, void *state) {
 static bool reserve_room(struct search_op *op) {
     struct store *s = op->r->store;
     s->serve.search_bytes -= op->paused_bytes;
-    op->paused_bytes = op->search.hits.bytes + op->search.filter.values.len;
+    op->paused_bytes = vector_search_bytes(&op->search);
     s->serve.search_bytes += op->paused_bytes;
     const bool is_large = op->paused_bytes > STORE_SHORT_PAGE_BYTES_MIN;
     return store__request_may_park(s) &&

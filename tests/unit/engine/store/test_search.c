@@ -24,6 +24,7 @@ static void first_search_reads_rows_and_the_next_uses_codes(void **state) {
     const uint64_t token = search_send(f);
     cluster_run(f->cluster, 100);
     assert_null(cluster_peek(f->cluster, token));
+    assert_true(s->serve.search_bytes > f->search.vector.len); /* although it has no hit yet */
     f->node->reads_hang = false;
     assert_int_equal(search_wait(f, token), TC_OK);
     search_assert_best(f, 0, ALL);
