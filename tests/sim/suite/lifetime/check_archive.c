@@ -32,7 +32,6 @@ struct walk {
     void (*check)(struct walk *w, const char *key);
     struct tc_buf keys; /* of one page, each ended by a zero */
     uint64_t group_id;  /* of the last key */
-    bool keeps_history; /* an earlier key was the plan of a history that a restore has discarded */
     bool is_done;
 };
 
@@ -107,9 +106,16 @@ static struct {
     uint64_t index;
 } noted[NOTED_GROUPS_MAX];
 static size_t noted_count;
+/* Likewise, the run that deletes the plan of a discarded history still keeps what it pinned. */
+static bool has_noted_history;
+
+static bool is_history_plan(const char *key) {
+    return strstr(key, "backups/" PINS_UNDO_NAME) == key;
+}
 
 static void note_snapshot(struct walk *w, const char *key) {
     struct archive_manifest m = {0};
+    has_noted_history |= is_history_plan(key);
     if (!enter_group(w, key, &m))
         return;
     TC_ASSERT(noted_count < NOTED_GROUPS_MAX);
@@ -120,6 +126,7 @@ static void note_snapshot(struct walk *w, const char *key) {
 
 void life_note_snapshots(void) {
     noted_count = 0;
+    has_noted_history = false;
     walk_archive(note_snapshot);
 }
 
@@ -213,7 +220,6 @@ static void check_snapshot_is_recent(const struct archive_manifest *m) {
 static void check_old_log(struct walk *w, const char *key) {
     struct archive_manifest m = {0};
     struct life_span span;
-    w->keeps_history |= strstr(key, "backups/" PINS_UNDO_NAME) == key;
     if (!enter_group(w, key, &m))
         return;
     /* A group that has ended is deleted as a whole, and the newest segment always stays. The
@@ -222,7 +228,7 @@ static void check_old_log(struct walk *w, const char *key) {
     if (trimmed)
         check_snapshot_is_recent(&m);
     /* A kept history pins all logs. check_leftover verifies that it expires. */
-    for (size_t i = 0; trimmed && !w->keeps_history && i + 2 < m.segment_count; i++) {
+    for (size_t i = 0; trimmed && !has_noted_history && i + 2 < m.segment_count; i++) {
         const struct archive_snapshot_ref *snapshot = find_replacement(&m, i, &span);
         if (m.segments[i].last_ms != 0 && snapshot != NULL &&
             snapshot->wall_ms + RECENT_MS < life_now_ms() && !has_backup_in(span))
