@@ -13,7 +13,7 @@ enum {
 
 static bool has_scaling(void) {
     return life_action_is_enabled(life_act_switch_scaling) && life_profile.dimensions == 0 &&
-           life_format_level() >= FORMAT_LEVEL_AUTO_SCALING;
+           life_lowest_format_level() >= FORMAT_LEVEL_AUTO_SCALING;
 }
 
 void life_check_scaling(const struct life_table *t) {

@@ -29,6 +29,10 @@ uint32_t life_format_level(void) {
     return finalized >> life.suite->region & 1 ? FORMAT_LEVEL_NEWEST : life_profile.first_level;
 }
 
+uint32_t life_lowest_format_level(void) {
+    return finalized == regions_all() ? FORMAT_LEVEL_NEWEST : life_profile.first_level;
+}
+
 void life_finalize_upgrade(void) {
     const uint64_t since_ns = life.suite->now_ns;
     struct tc_buf out = {0};

@@ -1,7 +1,6 @@
 /* Chooses the vector indexes of tables, and adds the actions that test their codes. */
 #include "base/probe.h"
 #include "core/cluster/format_levels.h"
-#include "sim/suite/global/regions.h"
 #include "sim/suite/lifetime/vectors.h"
 
 enum {
@@ -13,11 +12,7 @@ enum {
 };
 
 bool life_vectors_are_allowed(void) {
-    bool is_allowed = life_profile.dimensions > 0;
-    REGIONS_EACH(regions_all()) {
-        is_allowed &= life_format_level() >= FORMAT_LEVEL_VECTOR_INDEXES;
-    }
-    return is_allowed;
+    return life_profile.dimensions > 0 && life_lowest_format_level() >= FORMAT_LEVEL_VECTOR_INDEXES;
 }
 
 static unsigned draw_index(void) {

@@ -145,6 +145,7 @@ void life_act_widest_transaction(void);
 
 /* The format level of the current region. */
 uint32_t life_format_level(void);
+uint32_t life_lowest_format_level(void); /* among all regions */
 /* Raise it to the newest, unless it is the newest. */
 void life_finalize_upgrade(void);
 /* If the cluster is at level 2, run some of the actions that this level allows, and finalize. */
