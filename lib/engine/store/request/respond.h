@@ -37,7 +37,7 @@ void store__defer_rows_response(struct replica *r, uint64_t token, uint64_t inde
 /* As store__respond_redirect, with an IndexReply. */
 void store__respond_rows_redirect(struct store *s, uint64_t token, tc_err err, struct replica *r);
 
-/* Run a read again when `index` is applied. Takes ownership of the read (serve/locked_read.h). */
+/* Run a read again when `index` is applied. Takes ownership of the read (serve/deferred_read.h). */
 void store__defer_read(struct replica *r, uint64_t token, uint64_t index, bool is_range,
                        void *read_take);
 

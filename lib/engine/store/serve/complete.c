@@ -8,7 +8,7 @@
 #include "engine/store/replica/wait.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
-#include "engine/store/serve/locked_read.h"
+#include "engine/store/serve/deferred_read.h"
 #include "engine/store/serve/respond_global.h"
 #include "engine/store/txn/query.h"
 #include "proto/bytes.h"

@@ -23,8 +23,8 @@
 #include "engine/store/request/propose.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/serve/deferred_read.h"
 #include "engine/store/serve/handlers.h"
-#include "engine/store/serve/locked_read.h"
 #include "engine/store/txn/txn.h"
 #include "engine/wal/fetch.h"
 #include "proto/bytes.h"
@@ -81,7 +81,7 @@ static void get_item(struct store *s, struct replica *r, uint64_t token,
             store__respond_redirect(s, token, err, r, /* is_range= */ false);
         return;
     }
-    if (req->consistent && store__txn_may_have_locks(r) && store__txn_defers_item(r, token, req))
+    if (req->consistent && store__defers_item_read(r, token, req))
         return;
     respond_get(s, r, token, req);
 }

@@ -16,11 +16,10 @@
 #include "engine/store/request/overload.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/runtime/runtime.h"
+#include "engine/store/serve/deferred_read.h"
 #include "engine/store/serve/handlers.h"
-#include "engine/store/serve/locked_read.h"
 #include "engine/store/serve/scan.h"
 #include "engine/store/serve/search.h"
-#include "engine/store/txn/txn.h"
 #include "proto/checksum.h"
 
 #include <stdlib.h>
@@ -233,8 +232,7 @@ void store__serve_range(struct store *s, uint64_t token, void *request) {
         store__search_begin(r, token, req);
     else if (req->auxiliary && req->index_id == INDEX_ID_PENDING)
         respond_pending(s, r, token, req);
-    else if (!req->consistent || !store__txn_may_have_locks(r) ||
-             !store__txn_defers_range(r, token, req))
+    else if (!req->consistent || !store__defers_range_read(r, token, req))
         begin_scan(s, r, token, req);
 }
 

@@ -1,4 +1,4 @@
-#include "engine/store/serve/locked_read.h"
+#include "engine/store/serve/deferred_read.h"
 
 #include "base/assert.h"
 #include "base/mutant.h"
@@ -7,6 +7,7 @@
 #include "engine/store/group/group.h"
 #include "engine/store/group/hybrid_time.h"
 #include "engine/store/replica/span.h"
+#include "engine/store/request/capture.h"
 #include "engine/store/request/respond.h"
 #include "engine/store/serve/handlers.h"
 #include "engine/store/txn/query.h"
@@ -45,7 +46,9 @@ static struct txn_query *keep_read(struct replica *r, uint64_t token, const Prot
                                    bool is_range) {
     struct store *s = r->store;
     const struct txn_query *before = s->serve.retried_read;
-    struct txn_query *a = store__txn_query_new(r, TXN_QUERY_READ);
+    struct txn_query *a = r->data.waits.count < STORE_WAITING_COUNT_MAX
+                              ? store__txn_query_new(r, TXN_QUERY_READ)
+                              : NULL;
     if (a == NULL) {
         store__respond_redirect(s, token, TC_EBUSY, r, is_range);
         return NULL;
@@ -62,6 +65,15 @@ static struct txn_query *keep_read(struct replica *r, uint64_t token, const Prot
     return a;
 }
 
+static void wait_for_proposed_entries(struct replica *r, uint64_t token,
+                                      const ProtobufCMessage *req, bool is_range) {
+    struct txn_query *a = keep_read(r, token, req, is_range);
+    if (a == NULL)
+        return;
+    store__txn_query_remove(r->store, a);
+    store__defer_read(r, token, a->seen_index, is_range, a);
+}
+
 static void defer_read(struct replica *r, const struct visibility *met, uint64_t token,
                        const ProtobufCMessage *req, bool is_range) {
     if (met->visibility == TXN_ITEM_UNKNOWN) {
@@ -69,18 +81,17 @@ static void defer_read(struct replica *r, const struct visibility *met, uint64_t
             store__respond_redirect(r->store, token, TC_EUNAVAILABLE, r, is_range);
         return;
     }
+    if (met->visibility == TXN_ITEM_PENDING) {
+        TC_PROBE("txn: a read waits for a committed item to be applied");
+        wait_for_proposed_entries(r, token, req, is_range);
+        return;
+    }
     struct txn_query *a = keep_read(r, token, req, is_range);
     if (a == NULL)
         return;
+    TC_PROBE("txn: a read waits to hear what became of a transaction");
     tc_buf_append_slice(&a->key, met->key);
-    if (met->visibility == TXN_ITEM_LOCKED) {
-        TC_PROBE("txn: a read waits to hear what became of a transaction");
-        store__txn_query_primary(r, a, &met->lock, TERCET__PB__TXN_STEP__TXN_STATUS);
-        return;
-    }
-    TC_PROBE("txn: a read waits for a committed item to be applied");
-    store__txn_query_remove(r->store, a);
-    store__defer_read(r, token, a->seen_index, is_range, a);
+    store__txn_query_primary(r, a, &met->lock, TERCET__PB__TXN_STEP__TXN_STATUS);
 }
 
 /* While a range read waited for one lock, others may have been resolved by entries that are not
@@ -110,7 +121,8 @@ static bool lock_blocks_read(struct replica *r, struct tc_slice key, struct visi
            (met->visibility == TXN_ITEM_LOCKED && !is_ignored(r, key, &met->lock));
 }
 
-bool store__txn_defers_item(struct replica *r, uint64_t token, const Tercet__Pb__ItemRequest *req) {
+static bool lock_defers_item(struct replica *r, uint64_t token,
+                             const Tercet__Pb__ItemRequest *req) {
     struct visibility met;
     if (!lock_blocks_read(r, proto_slice(req->key), &met) || TC_MUTANT("strong-read-ignores-locks"))
         return false;
@@ -125,8 +137,8 @@ static bool affects_range(struct tc_slice key, const Tercet__Pb__RangeRequest *r
     return key_in_range(key, proto_slice(req->start), proto_slice(req->end));
 }
 
-bool store__txn_defers_range(struct replica *r, uint64_t token,
-                             const Tercet__Pb__RangeRequest *req) {
+static bool lock_defers_range(struct replica *r, uint64_t token,
+                              const Tercet__Pb__RangeRequest *req) {
     const struct store_txn *t = store__txn_state(r);
     struct tc_buf own = {0};
     struct visibility met = {.visibility = TXN_ITEM_UNKNOWN};
@@ -145,6 +157,39 @@ bool store__txn_defers_range(struct replica *r, uint64_t token,
         defer_read(r, &met, token, &req->base, /* is_range= */ true);
     tc_buf_deinit(&own);
     return found || wait_for_pending_entries(r, token, req);
+}
+
+/* Followers can apply an entry before the leader does, and streams read their logs. */
+static bool may_trail_stream(const struct replica *r) {
+    return r->status.commit > r->data.applied.index && r->store->serve.retried_read == NULL &&
+           (r->request.capture.row != NULL || store__capture_is_pending(r)) &&
+           !TC_MUTANT("strong-read-trails-stream");
+}
+
+static bool has_pending_write(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
+    struct tc_slice key;
+    void *write;
+    for (size_t at = 0; tc_map_next(&r->data.overlay.keys, &at, &key, &write);)
+        if (affects_range(key, req))
+            return true;
+    return false;
+}
+
+bool store__defers_item_read(struct replica *r, uint64_t token,
+                             const Tercet__Pb__ItemRequest *req) {
+    struct store_overlay_hit write;
+    if (!may_trail_stream(r) || !store_overlay_get(&r->data.overlay, proto_slice(req->key), &write))
+        return store__txn_may_have_locks(r) && lock_defers_item(r, token, req);
+    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ false);
+    return true;
+}
+
+bool store__defers_range_read(struct replica *r, uint64_t token,
+                              const Tercet__Pb__RangeRequest *req) {
+    if (!may_trail_stream(r) || !has_pending_write(r, req))
+        return store__txn_may_have_locks(r) && lock_defers_range(r, token, req);
+    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ true);
+    return true;
 }
 
 /* What the read has learned about locks is void if it was parked beyond the end of its term. */
