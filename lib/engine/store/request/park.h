@@ -68,6 +68,10 @@ bool store__request_may_park(const struct store *s);
 static inline bool store__request_is_resumed(const struct store *s) {
     return s->request.resumed;
 }
+/* Say that this run continues a request that was admitted and counted earlier. */
+static inline void store__request_mark_resumed(struct store *s) {
+    s->request.resumed = true;
+}
 /* Return true if the request cannot be parked, or has been for STORE_OVERDUE_MS. A handler that
  * may return a partial result should then do so. */
 bool store__request_is_overdue(const struct store *s);

@@ -16,7 +16,8 @@
 #include "proto/checksum.h"
 
 enum {
-    READ_MS = 2000, /* maximum time that a read waits for locks */
+    READ_MS = 2000,                          /* maximum time that a read waits for locks */
+    WAITS_MAX = STORE_WAITING_COUNT_MAX / 2, /* the rest is left to writes */
 };
 
 /* A read may ignore a transaction that was not committed when the read arrived. */
@@ -46,9 +47,8 @@ static struct txn_query *keep_read(struct replica *r, uint64_t token, const Prot
                                    bool is_range) {
     struct store *s = r->store;
     const struct txn_query *before = s->serve.retried_read;
-    struct txn_query *a = r->data.waits.count < STORE_WAITING_COUNT_MAX
-                              ? store__txn_query_new(r, TXN_QUERY_READ)
-                              : NULL;
+    struct txn_query *a =
+        r->data.waits.count < WAITS_MAX ? store__txn_query_new(r, TXN_QUERY_READ) : NULL;
     if (a == NULL) {
         store__respond_redirect(s, token, TC_EBUSY, r, is_range);
         return NULL;
@@ -65,11 +65,15 @@ static struct txn_query *keep_read(struct replica *r, uint64_t token, const Prot
     return a;
 }
 
+/* If the wait `settles` the read, no other lock holds it up, and it need not wait for entries
+ * again. */
 static void wait_for_proposed_entries(struct replica *r, uint64_t token,
-                                      const ProtobufCMessage *req, bool is_range) {
+                                      const ProtobufCMessage *req, bool is_range, bool settles) {
     struct txn_query *a = keep_read(r, token, req, is_range);
     if (a == NULL)
         return;
+    a->seen_index = store__txn_last_proposed(r);
+    a->settled = settles;
     store__txn_query_remove(r->store, a);
     store__defer_read(r, token, a->seen_index, is_range, a);
 }
@@ -83,7 +87,7 @@ static void defer_read(struct replica *r, const struct visibility *met, uint64_t
     }
     if (met->visibility == TXN_ITEM_PENDING) {
         TC_PROBE("txn: a read waits for a committed item to be applied");
-        wait_for_proposed_entries(r, token, req, is_range);
+        wait_for_proposed_entries(r, token, req, is_range, /* settles= */ false);
         return;
     }
     struct txn_query *a = keep_read(r, token, req, is_range);
@@ -99,17 +103,10 @@ static void defer_read(struct replica *r, const struct visibility *met, uint64_t
 static bool wait_for_pending_entries(struct replica *r, uint64_t token,
                                      const Tercet__Pb__RangeRequest *req) {
     const struct txn_query *before = r->store->serve.retried_read;
-    uint64_t index = store__txn_last_proposed(r);
-    if (before == NULL || before->settled || index <= r->data.applied.index ||
+    if (before == NULL || before->settled || store__txn_last_proposed(r) <= r->data.applied.index ||
         TC_MUTANT("page-waits-for-one-lock"))
         return false;
-    struct txn_query *a = keep_read(r, token, &req->base, /* is_range= */ true);
-    if (a == NULL)
-        return true;
-    a->seen_index = index;
-    a->settled = true;
-    store__txn_query_remove(r->store, a);
-    store__defer_read(r, token, index, /* is_range= */ true, a);
+    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ true, /* settles= */ true);
     return true;
 }
 
@@ -166,29 +163,40 @@ static bool may_trail_stream(const struct replica *r) {
            !TC_MUTANT("strong-read-trails-stream");
 }
 
-static bool has_pending_write(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
+/* The overlay of a blocked group lacks its pending writes. */
+static bool may_have_pending_item(const struct replica *r, struct tc_slice key) {
+    struct store_overlay_hit write;
+    return r->group.blocked || store_overlay_get(&r->data.overlay, key, &write);
+}
+
+static bool may_have_pending_range(const struct replica *r, const Tercet__Pb__RangeRequest *req) {
     struct tc_slice key;
     void *write;
     for (size_t at = 0; tc_map_next(&r->data.overlay.keys, &at, &key, &write);)
         if (affects_range(key, req))
             return true;
-    return false;
+    return r->group.blocked;
 }
 
+/* Locks come first. The next run ignores those that the leader has noted since this one, which
+ * would include old locks that it had yet to load. */
 bool store__defers_item_read(struct replica *r, uint64_t token,
                              const Tercet__Pb__ItemRequest *req) {
-    struct store_overlay_hit write;
-    if (!may_trail_stream(r) || !store_overlay_get(&r->data.overlay, proto_slice(req->key), &write))
-        return store__txn_may_have_locks(r) && lock_defers_item(r, token, req);
-    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ false);
+    if (store__txn_may_have_locks(r) && lock_defers_item(r, token, req))
+        return true;
+    if (!may_trail_stream(r) || !may_have_pending_item(r, proto_slice(req->key)))
+        return false;
+    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ false, /* settles= */ true);
     return true;
 }
 
 bool store__defers_range_read(struct replica *r, uint64_t token,
                               const Tercet__Pb__RangeRequest *req) {
-    if (!may_trail_stream(r) || !has_pending_write(r, req))
-        return store__txn_may_have_locks(r) && lock_defers_range(r, token, req);
-    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ true);
+    if (store__txn_may_have_locks(r) && lock_defers_range(r, token, req))
+        return true;
+    if (!may_trail_stream(r) || !may_have_pending_range(r, req))
+        return false;
+    wait_for_proposed_entries(r, token, &req->base, /* is_range= */ true, /* settles= */ true);
     return true;
 }
 
@@ -201,6 +209,7 @@ static void run_again(struct store *s, uint64_t token, void *query) {
                                          NULL, a->request.len, a->request.data);
     TC_ASSERT(req != NULL);
     s->serve.retried_read = r && r->group.term_ballot == a->term ? a : NULL;
+    store__request_mark_resumed(s);
     if (proto_checksum_verify(req))
         (a->is_range ? store__serve_range : store__serve_item)(s, token, req);
     else
