@@ -165,6 +165,7 @@ function(suite_test name)
 endfunction()
 
 suite_test(sim_suite --seeds 2 --twice)
+suite_test(sim_suite_canary --seed 8 --seeds 1) # the first with a canary, whatever the commit
 suite_test(sim_suite_one_way --scenario one-way --seeds 1)
 suite_test(sim_suite_rolling --scenario rolling --seeds 1)
 suite_test(sim_suite_hanging_disk --scenario hanging-disk --seeds 1)

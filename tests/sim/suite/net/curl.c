@@ -13,8 +13,10 @@
 
 #include <curl/curl.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 CURLcode __wrap_curl_global_init(long flags);
@@ -50,11 +52,12 @@ struct easy {
     uint64_t until_ns;
     void *private;
     uint32_t port;
+    char path[64];
     uint64_t timeout_ns;
     curl_write_callback write;
     void *user;
     const struct curl_slist *headers;
-    struct tc_slice body;
+    struct tc_slice body; /* without one, the request is a GET */
     long status;
     char date[40];
     struct curl_header date_header;
@@ -103,17 +106,19 @@ void __wrap_curl_easy_cleanup(CURL *curl) {
     free(curl);
 }
 
-/* http://127.0.0.1:PORT/ */
-static uint32_t port_of(const char *url) {
+/* http://127.0.0.1:PORT/PATH */
+static void set_url(struct easy *e, const char *url) {
     const char *colon = strrchr(url, ':');
+    char *path;
     TC_ASSERT(colon != NULL);
-    return (uint32_t)strtoul(colon + 1, NULL, 10);
+    e->port = (uint32_t)strtoul(colon + 1, &path, 10);
+    snprintf(e->path, sizeof e->path, "%s", path[0] ? path : "/");
 }
 
 static void set_option(struct easy *e, CURLoption option, va_list args) {
     switch ((int)option) {
     case CURLOPT_URL:
-        e->port = port_of(va_arg(args, const char *));
+        set_url(e, va_arg(args, const char *));
         break;
     case CURLOPT_TIMEOUT_MS:
         e->timeout_ns = (uint64_t)va_arg(args, long) * SUITE_MS;
@@ -242,6 +247,13 @@ static void outside_request_arrives(struct suite *s, void *arg) {
     suite_after(s, suite_net_delay_ns(s), outside_response_arrives, t);
 }
 
+static bool sets_host(const struct easy *e) {
+    const struct curl_slist *h = e->headers;
+    while (h && strncasecmp(h->data, "Host:", strlen("Host:")) != 0)
+        h = h->next;
+    return h != NULL;
+}
+
 static struct transfer *transfer_new(const struct easy *e) {
     struct transfer *t = calloc(1, sizeof *t);
     TC_ASSERT(t != NULL);
@@ -252,7 +264,9 @@ static struct transfer *transfer_new(const struct easy *e) {
         TC_ASSERT(e->port - HTTP_PORT_BASE < t->from->suite->proc_count);
         t->to = &t->from->suite->procs[e->port - HTTP_PORT_BASE];
     }
-    tc_buf_append_str(&t->head, "POST / HTTP/1.1\r\n");
+    tc_buf_printf(&t->head, "%s %s HTTP/1.1\r\n", e->body.data ? "POST" : "GET", e->path);
+    if (!sets_host(e))
+        tc_buf_printf(&t->head, "Host: 127.0.0.1:%u\r\n", e->port);
     for (const struct curl_slist *h = e->headers; h; h = h->next)
         if (h->data[strlen(h->data) - 1] != ':') /* libcurl omits headers without a value */
             tc_buf_printf(&t->head, "%s\r\n", h->data);
@@ -297,7 +311,7 @@ CURLcode __wrap_curl_easy_perform(CURL *curl) {
     while (!e->transfer->done && suite_park(e, e->until_ns)) {
     }
     const CURLcode code = end_request(e);
-    suite_current->canary_ok_count += e->status == 200;
+    suite_current->canary_ok_count += e->status == 200 && e->body.data != NULL;
     return code;
 }
 
