@@ -245,15 +245,16 @@ struct stream {
     struct tc_map by_id;
     struct trigger_shard_info *found; /* new shards of the present listing */
     size_t found_count;
-    uint64_t listings;  /* complete ones in this run */
-    uint64_t began_ms;  /* of the present listing; 0: none has begun */
-    uint64_t listed_ms; /* when the last complete one began */
-    uint64_t ended_ms;  /* when a shard last ended */
-    bool was_disabled;  /* on every page of the present listing */
-    bool had_ended;     /* every shard had, when the present listing began */
-    bool is_closed;     /* the stream is disabled, and all of it has been read */
-    bool has_news;      /* read_until_ms must be computed again */
-    bool is_located;    /* no record that is written from now on can be missed unnoticed */
+    char missing_parent[TRIGGER_SHARD_ID_BYTES]; /* for which a listing was last repeated */
+    uint64_t listings;                           /* complete ones in this run */
+    uint64_t began_ms;                           /* of the present listing; 0: none has begun */
+    uint64_t listed_ms;                          /* when the last complete one began */
+    uint64_t ended_ms;                           /* when a shard last ended */
+    bool was_disabled;                           /* on every page of the present listing */
+    bool had_ended;  /* every shard had, when the present listing began */
+    bool is_closed;  /* the stream is disabled, and all of it has been read */
+    bool has_news;   /* read_until_ms must be computed again */
+    bool is_located; /* no record that is written from now on can be missed unnoticed */
 };
 
 void migrate__stream_open(struct migrate *m, struct table *t);

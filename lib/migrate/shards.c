@@ -100,6 +100,42 @@ void migrate__stream_list_soon(struct migrate *m, struct table *t) {
         migrate__send(m, r, 0);
 }
 
+static void forget_found_shards(struct stream *st) {
+    free(st->found);
+    st->found = NULL;
+    st->found_count = 0;
+}
+
+/* Return the id of a new shard's parent that is neither known nor new, or NULL. */
+static const char *find_missing_parent(const struct table *t) {
+    const struct stream *st = &t->stream;
+    struct tc_map found = {0};
+    const char *missing = NULL;
+    for (size_t i = 0; i < st->found_count; i++)
+        tc_map_put(&found, tc_slice_str(st->found[i].id), &st->found[i]);
+    for (size_t i = 0; i < st->found_count && missing == NULL; i++) {
+        const char *parent = st->found[i].parent;
+        if (parent[0] && !find_shard(t, parent) && !tc_map_get(&found, tc_slice_str(parent)))
+            missing = parent;
+    }
+    tc_map_deinit(&found);
+    return missing;
+}
+
+/* A parent may have appeared after its page was read, so only a second listing proves it lost. */
+static bool repeat_listing(struct migrate *m, struct table *t) {
+    struct stream *st = &t->stream;
+    const char *parent = find_missing_parent(t);
+    if (parent == NULL || strcmp(parent, st->missing_parent) == 0 ||
+        TC_MUTANT("migrate-late-parent-is-gap"))
+        return false;
+    memcpy(st->missing_parent, parent, sizeof st->missing_parent);
+    forget_found_shards(st);
+    st->began_ms = 0;
+    request_listing(m, t, "", 0);
+    return true;
+}
+
 /* New shards are saved only here, together with the gap that they may show. */
 static void adopt_new_shards(struct migrate *m, struct table *t) {
     struct stream *st = &t->stream;
@@ -113,9 +149,7 @@ static void adopt_new_shards(struct migrate *m, struct table *t) {
         else if (st->found[i].parent[0] && !TC_MUTANT("migrate-unseen-shard-overlooked"))
             migrate__note_gap(m, t, "a shard was trimmed before it was read");
     }
-    free(st->found);
-    st->found = NULL;
-    st->found_count = 0;
+    forget_found_shards(st);
 }
 
 /* Return true if the children of a shard that has ended are still unknown. */
@@ -184,7 +218,7 @@ static void on_listing(struct migrate *m, struct request *r, const struct outcom
         take_listing(t, page);
         if (page->after[0])
             request_listing(m, t, page->after, 0);
-        else
+        else if (!repeat_listing(m, t))
             finish_listing(m, t);
     }
 }

@@ -84,6 +84,18 @@ static void unseen_shard(struct world *w) {
     finish(w);
 }
 
+/* Shards appear between the pages of a listing, and a parent's id may precede the page's start. */
+static void late_parent(struct world *w) {
+    struct replica *source = calm(w);
+    w->shuffles_shards = true;
+    copy_and_verify(w);
+    for (int i = 0; i < 100; i++) {
+        streams_roll_over(w, source);
+        (void)follow_until(w, NULL, 50);
+    }
+    finish(w);
+}
+
 static bool scans_target(const struct world *w) {
     return w->command.state.tables[0].pass == MIGRATE_VERIFY_TARGET;
 }
@@ -154,6 +166,7 @@ static const struct {
     {"long-absence", long_absence},
     {"lost-first-record", lost_first_record},
     {"unseen-shard", unseen_shard},
+    {"late-parent", late_parent},
     {"gap-in-last-pass", gap_in_last_pass},
     {"gap-during-write", gap_during_write},
     {"late-and-slow", late_and_slow},
