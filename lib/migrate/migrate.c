@@ -89,6 +89,9 @@ void migrate_drain(struct migrate *m, uint64_t quiet_ms, uint64_t now_ms) {
     m->drain_ms = m->now_ms = now_ms;
     m->quiet_ms = quiet_ms;
     m->is_quiet = m->is_drained = false;
+    for (struct table *t = m->tables; t < m->tables + m->table_count; t++)
+        if (migrate__stream_awaits_children(m, t))
+            migrate__stream_list_soon(m, t);
 }
 
 void migrate_drain_closed(struct migrate *m, uint64_t now_ms) {
@@ -105,7 +108,8 @@ static bool are_streams_drained(const struct migrate *m) {
     for (const struct table *t = m->tables; t < m->tables + m->table_count; t++)
         if (m->drain == DRAIN_CLOSED
                 ? !t->stream.is_closed
-                : !t->stream.is_located || t->saved->read_until_ms < quiet_until_ms)
+                : !t->stream.is_located || t->saved->read_until_ms < quiet_until_ms ||
+                      migrate__stream_awaits_children(m, t))
             return false;
     return true;
 }

@@ -249,7 +249,7 @@ struct stream {
     uint64_t listings;                           /* complete ones in this run */
     uint64_t began_ms;                           /* of the present listing; 0: none has begun */
     uint64_t listed_ms;                          /* when the last complete one began */
-    uint64_t ended_ms;                           /* when a shard last ended */
+    uint64_t ended_ms;                           /* when a shard last ended, at the latest */
     bool was_disabled;                           /* on every page of the present listing */
     bool had_ended;  /* every shard had, when the present listing began */
     bool is_closed;  /* the stream is disabled, and all of it has been read */
@@ -260,6 +260,8 @@ struct stream {
 void migrate__stream_open(struct migrate *m, struct table *t);
 void migrate__stream_close(struct table *t);
 void migrate__stream_list_soon(struct migrate *m, struct table *t);
+/* Return true if a quiet drain needs another listing, because a child may be listed late. */
+bool migrate__stream_awaits_children(const struct migrate *m, const struct table *t);
 /* Update the table's read_until_ms and is_located. */
 void migrate__stream_plan(struct migrate *m, struct table *t);
 void migrate__note_gap(struct migrate *m, struct table *t, const char *why);

@@ -37,7 +37,9 @@ static void open_shard(struct migrate *m, struct table *t, size_t index) {
     TC_RESIZE(t->stream.shards, index + 1);
     t->stream.shards[index] = s;
     tc_map_put(&t->stream.by_id, tc_slice_str(s->saved->id), s);
-    if (!s->saved->is_finished)
+    if (s->saved->is_finished)
+        t->stream.ended_ms = m->now_ms;
+    else
         migrate__shard_read(m, s, 0);
 }
 
@@ -165,6 +167,13 @@ static bool release_ended_shards(struct table *t) {
     return is_waiting;
 }
 
+bool migrate__stream_awaits_children(const struct migrate *m, const struct table *t) {
+    const struct stream *st = &t->stream;
+    return m->drain == DRAIN_QUIET && st->ended_ms > 0 &&
+           st->listed_ms < st->ended_ms + m->quiet_ms &&
+           !TC_MUTANT("migrate-drain-skips-late-child");
+}
+
 static void finish_listing(struct migrate *m, struct table *t) {
     struct stream *st = &t->stream;
     /* A shard that ended during the listing may have children that it has missed. */
@@ -174,7 +183,8 @@ static void finish_listing(struct migrate *m, struct table *t) {
     st->listings++;
     st->listed_ms = st->began_ms;
     st->has_news = true;
-    const bool is_urgent = release_ended_shards(t) || has_ended(t) || m->drain == DRAIN_CLOSED;
+    const bool is_urgent = release_ended_shards(t) || has_ended(t) || m->drain == DRAIN_CLOSED ||
+                           migrate__stream_awaits_children(m, t);
     forget_trimmed_shards(t);
     st->began_ms = 0;
     if (!st->is_closed)

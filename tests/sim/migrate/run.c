@@ -67,8 +67,6 @@ static struct faults draw_mild_faults(struct world *w) {
 }
 
 static void verify_while_following(struct world *w) {
-    if (w->shuffles_shards)
-        w->rollover = 0; /* a listing could miss a parent, and a gap repairs without reporting */
     freeze_some_keys(w);
     (void)follow_until(w, NULL, DELAY_MS_MAX + 11000); /* every shard is listed again */
     require(w, follow_until(w, is_current, PROGRESS_MS), "the target does not become current");

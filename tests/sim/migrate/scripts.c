@@ -96,6 +96,19 @@ static void late_parent(struct world *w) {
     finish(w);
 }
 
+/* The cutover begins when some shards have ended, and only a part of their children is listed. */
+static void late_child(struct world *w) {
+    struct replica *source = calm(w);
+    copy_and_verify(w);
+    w->faults.listing_delay_ms = 1500;
+    streams_roll_over(w, source);
+    w->faults.listing_delay_ms = 0;
+    for (uint32_t key = 0; key < w->tables[0].key_count; key++)
+        tables_store(w, source, key, (struct item){.version = ++w->version}, false);
+    (void)follow_until(w, NULL, 600);
+    finish(w);
+}
+
 static bool scans_target(const struct world *w) {
     return w->command.state.tables[0].pass == MIGRATE_VERIFY_TARGET;
 }
@@ -167,6 +180,7 @@ static const struct {
     {"lost-first-record", lost_first_record},
     {"unseen-shard", unseen_shard},
     {"late-parent", late_parent},
+    {"late-child", late_child},
     {"gap-in-last-pass", gap_in_last_pass},
     {"gap-during-write", gap_during_write},
     {"late-and-slow", late_and_slow},

@@ -50,7 +50,7 @@ void world_init(struct world *w) {
     w->now_ms = 1479499700000;
     w->sequence = 950;
     w->version = 2;
-    w->shuffles_shards = w->may_have_gap = chance(p, 200);
+    w->shuffles_shards = chance(p, 200);
     w->has_short_sequences = chance(p, 200);
     w->rejects_empty_shards = chance(p, 200);
     w->rollover = ONE_OF(p, 0, 1, 3);
