@@ -71,6 +71,8 @@ void migrate__request_deinit(struct request *r);
 struct tc_buf *migrate__begin(struct request *r, enum migrate_side side, const char *operation);
 /* Queue the request, or change the delay of one that is waiting. */
 void migrate__send(struct migrate *m, struct request *r, uint64_t delay_ms);
+/* Move a waiting request to the front of its queue. */
+void migrate__expedite(struct migrate *m, struct request *r);
 /* Like migrate__send after an attempt that made no progress: the delay grows, and patience ends. */
 void migrate__retry(struct migrate *m, struct request *r, const char *why);
 struct request *migrate__pick(struct migrate *m);

@@ -142,6 +142,7 @@ static void on_iterator(struct migrate *m, struct request *r, const struct outco
     if (o->ok && trigger_parse_iterator(o->body, iterator) == TC_OK) {
         set_iterator(s, iterator);
         migrate__shard_read(m, s, 0);
+        migrate__expedite(m, r); /* the iterator could expire behind the other shards */
     } else {
         on_error(m, s, o);
     }

@@ -57,6 +57,12 @@ void migrate__send(struct migrate *m, struct request *r, uint64_t delay_ms) {
     enqueue(m, r, delay_ms);
 }
 
+void migrate__expedite(struct migrate *m, struct request *r) {
+    TC_ASSERT(!r->is_in_flight);
+    tc_list_remove(&r->node);
+    tc_list_push_front(&m->queues[r->queue].waiting, &r->node);
+}
+
 static bool is_open(const struct migrate *m, enum queue_kind kind) {
     const uint32_t in_flight = m->queues[kind].in_flight;
     if (kind == QUEUE_LISTING)
