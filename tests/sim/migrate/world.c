@@ -126,16 +126,24 @@ void world_tick(struct world *w) {
     advance(w, 1 + below(&w->operator_prng, 30));
 }
 
+/* A request takes a tick, so a command that gets only long ticks would really fall a day behind.
+ * These short ones close no shards, which could add work faster than the command does it. */
+static void let_command_catch_up(struct world *w) {
+    const uint32_t rollover = w->rollover;
+    w->rollover = 0;
+    for (int i = 0; i < 200 && w->command.status.lag_ms > MINUTE_MS; i++)
+        world_tick(w);
+    w->rollover = rollover;
+}
+
 void world_pass_hours(struct world *w, uint64_t hours, bool command_runs) {
     const uint64_t end_ms = w->now_ms + hours * HOUR_MS;
     trace(w, "%u hours pass", (unsigned)hours);
     w->command.is_suspended = !command_runs;
     while (w->now_ms < end_ms) {
         advance(w, 5 * MINUTE_MS);
-        /* A request takes a tick, so long ticks alone would let the iterators expire in the queue.
-         */
-        for (int i = 0; command_runs && i < 200 && w->command.status.lag_ms > MINUTE_MS; i++)
-            world_tick(w);
+        if (command_runs)
+            let_command_catch_up(w);
     }
     w->command.is_suspended = false;
 }
