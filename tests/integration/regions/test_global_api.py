@@ -414,7 +414,8 @@ def test_a_deleted_replica_leaves_a_system_backup(regions, operation):
     delete()
     wait_for("the replica to be gone", 120, lambda: not us.describe(table))
     assert "Replicas" not in active(eu.db, table)
-    fails(INVALID, us.name, delete)  # a repeated request must not delete the remaining table
+    refusal = "Replica Delete action of the request was not found" if operation == "UpdateTable" else us.name
+    fails(INVALID, refusal, delete)  # a repeated request must not delete the remaining table
     fails(*WRONG_ARN, eu.db.delete_table, TableName=eu.describe(table)["TableArn"].replace(eu.name, us.name))
     fails(INVALID, "this endpoint serves", signed_for(us, at=eu).update_table, TableName=table, DeletionProtectionEnabled=True)
     fails(INVALID, "this endpoint serves", signed_for(us, at=eu).get_item, TableName=table, Key=item("last"))
