@@ -1,4 +1,5 @@
 """Streams while the archive is down, and after it was lost."""
+import contextlib
 import shutil
 
 import pytest
@@ -88,6 +89,11 @@ def test_consumers_are_told_of_a_lost_archive_and_continue(cluster, db):
                 SequenceNumber=shard["SequenceNumberRange"]["StartingSequenceNumber"])["ShardIterator"])
         return raised.value.response["Error"]["Code"]
 
+    def read_after_gap():
+        """The gap grows while the replicas trim entries that only the lost archive had, and can overtake a new iterator."""
+        with contextlib.suppress(stream.api.exceptions.TrimmedDataAccessException):
+            return stream.read()
+
     cluster.kill("archiver-a")
     shutil.move(cluster.data / "archive", cluster.data / "lost")
     restart(cluster, "streams-a")
@@ -98,7 +104,7 @@ def test_consumers_are_told_of_a_lost_archive_and_continue(cluster, db):
     cluster.one("start", "archiver-a")
     write(db, table, ["after"])
     wait_for("the gap to be reported", 90, lambda: read_start() == "TrimmedDataAccessException")
-    assert stream.read()[-1][0] == "after"
+    assert wait_for("the gap to stop growing", 90, read_after_gap)[-1][0] == "after"
     cluster.env |= {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": ROOT_SECRET, "no_proxy": "127.0.0.1"}
     tail = cluster.tercet("streams", "tail", table, "--from-start", "--limit", "1", "--endpoint", cluster.endpoints[0], check=False)
     assert "are lost" in tail.stderr
