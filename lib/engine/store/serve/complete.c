@@ -37,7 +37,7 @@ static void complete_wait(struct replica *r, const struct store_wait *wait) {
         store__respond_global(r, wait->token, TC_OK, tc_buf_slice(&wait->answer));
         break;
     case STORE_WAIT_AGAIN:
-        store__txn_read_again(s, wait->again);
+        store__run_deferred_read(s, wait->again);
         break;
     }
 }

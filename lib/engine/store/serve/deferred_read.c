@@ -222,7 +222,7 @@ static void drop_query(void *query) {
     store__txn_query_free(query);
 }
 
-void store__txn_read_again(struct store *s, struct txn_query *a) {
+void store__run_deferred_read(struct store *s, struct txn_query *a) {
     struct store_continuation again = {.run = run_again, .drop = drop_query, .state = a};
     store__request_run_take(s, a->group_id, a->token, again);
 }
@@ -255,7 +255,7 @@ static void on_status_response(struct store *s, struct replica *r, struct txn_qu
     if (index > r->data.applied.index)
         store__defer_read(r, a->token, index, a->is_range, a);
     else
-        store__txn_read_again(s, a);
+        store__run_deferred_read(s, a);
 }
 
 void store_txn_done(struct store *s, uint64_t token, tc_err err,

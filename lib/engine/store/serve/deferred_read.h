@@ -13,6 +13,6 @@ bool store__defers_item_read(struct replica *r, uint64_t token, const Tercet__Pb
 bool store__defers_range_read(struct replica *r, uint64_t token,
                               const Tercet__Pb__RangeRequest *req);
 /* Run a deferred read again, and free it. */
-void store__txn_read_again(struct store *s, struct txn_query *a);
+void store__run_deferred_read(struct store *s, struct txn_query *a);
 
 #endif

@@ -132,5 +132,6 @@ const char *new_changes(void) {
 int main(void) {
     for (int i = 0; i < KEYS; i++)
         cluster_make_key(&keys[i], i);
-    return change_tests() + period_tests() + read_log_tests() + reshape_tests();
+    return change_tests() + consistent_read_tests() + period_tests() + read_log_tests() +
+           reshape_tests();
 }

@@ -35,6 +35,7 @@ tc_err read_log(int node, Tercet__Pb__ReadLogRequest req);
 const char *new_changes(void);
 
 int change_tests(void);
+int consistent_read_tests(void);
 int period_tests(void);
 int read_log_tests(void);
 int reshape_tests(void);

@@ -87,41 +87,6 @@ static void a_hanging_disk_delays_only_a_bounded_number_of_reads(void **state) {
         assert_true(wait_for_page(tokens[i]) == TC_OK && page->entries.len > 0);
 }
 
-/* The followers commit the deletion while the leader's disk is still writing it. */
-static void a_consistent_read_includes_what_a_follower_has_shown(void **state) {
-    (void)state;
-    const int leader = leader_node(), follower = (leader + 1) % NODES;
-    struct op get = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = X, .consistent = true};
-    Tercet__Pb__RangeRequest scan = TERCET__PB__RANGE_REQUEST__INIT;
-    scan.group_id = GID;
-    scan.consistent = true;
-    cluster_put(&cluster, X, "a");
-    cluster.nodes[leader].disk_ms = 200;
-    const uint64_t deletion = cluster_send(
-        &cluster, leader, &(struct op){.op = TERCET__PB__ITEM_OP__ITEM_DELETE, .key = X});
-    assert_int_equal(read_log(leader, log_request(0)), TC_OK);
-    const uint64_t applied = page->last;
-    run_for(50);
-    assert_int_equal(read_log(follower, log_request(0)), TC_OK);
-    assert_int_equal(page->last, applied + 1);
-
-    const uint64_t item_token = cluster_send(&cluster, leader, &get);
-    const uint64_t range_token = ++cluster.next_token;
-    store_range_request(cluster.nodes[leader].store, range_token, &scan);
-    get.key = Y; /* other items do not wait */
-    assert_int_equal(cluster_do(&cluster, leader, &get), TC_OK);
-    assert_null(cluster_peek(&cluster, deletion));
-
-    Tercet__Pb__ItemReply *item = cluster_item_reply(cluster_wait(&cluster, item_token));
-    assert_true(!item->found && item->index > applied);
-    tercet__pb__item_reply__free_unpacked(item, NULL);
-    const struct tc_buf *packed = &cluster_wait(&cluster, range_token)->payload;
-    Tercet__Pb__RangeReply *range =
-        tercet__pb__range_reply__unpack(NULL, packed->len, packed->data);
-    assert_true(range->index > applied);
-    tercet__pb__range_reply__free_unpacked(range, NULL);
-}
-
 int read_log_tests(void) {
     const struct CMUnitTest tests[] = {
         STREAM_TEST(errors_describe_the_replica),
@@ -129,7 +94,6 @@ int read_log_tests(void) {
         STREAM_TEST(a_trimmed_entry_is_stale),
         STREAM_TEST(a_page_has_one_entry_or_at_most_a_mebibyte),
         STREAM_TEST(a_hanging_disk_delays_only_a_bounded_number_of_reads),
-        STREAM_TEST(a_consistent_read_includes_what_a_follower_has_shown),
     };
     return cmocka_run_group_tests_name("ReadLog", tests, NULL, NULL);
 }
