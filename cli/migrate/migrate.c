@@ -5,6 +5,7 @@
 #include "check.h"
 #include "cli/commands.h"
 #include "cli/transfer/table_info.h"
+#include "daemon/process/heap.h"
 
 #include <stdlib.h>
 
@@ -175,6 +176,7 @@ static int run_migrate(const struct command_call *call) {
     if (a && status == 0) {
         struct run r;
         options.directory = options.directory ? options.directory : "tercet-migration";
+        daemon_heap_return_large_buffers(); /* the pages of scans */
         run_init(&r, &options);
         status = a->run(&r);
         run_deinit(&r);
