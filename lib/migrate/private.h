@@ -248,6 +248,7 @@ struct stream {
     struct trigger_shard_info *found; /* new shards of the present listing */
     size_t found_count;
     char missing_parent[TRIGGER_SHARD_ID_BYTES]; /* for which a listing was last repeated */
+    uint32_t repetitions;                        /* of the present listing */
     uint64_t listings;                           /* complete ones in this run */
     uint64_t began_ms;                           /* of the present listing; 0: none has begun */
     uint64_t listed_ms;                          /* when the last complete one began */

@@ -11,6 +11,7 @@ enum {
     URGENT_LISTING_MS = 200,
     /* Children can be listed late. One parent of a merge never has any. */
     CHILDREN_MS_MAX = 3000,
+    REPETITIONS_MAX = 20,
     SHARDS_MAX = 1000000,
 };
 
@@ -124,12 +125,13 @@ static const char *find_missing_parent(const struct table *t) {
     return missing;
 }
 
-/* A parent may have appeared after its page was read, so only a second listing proves it lost. */
+/* A parent may have appeared after its page was read, so only a second listing proves it lost.
+ * If trimming takes another parent each time, the repetitions end with a gap. */
 static bool repeat_listing(struct migrate *m, struct table *t) {
     struct stream *st = &t->stream;
     const char *parent = find_missing_parent(t);
     if (parent == NULL || strcmp(parent, st->missing_parent) == 0 ||
-        TC_MUTANT("migrate-late-parent-is-gap"))
+        ++st->repetitions > REPETITIONS_MAX || TC_MUTANT("migrate-late-parent-is-gap"))
         return false;
     memcpy(st->missing_parent, parent, sizeof st->missing_parent);
     forget_found_shards(st);
@@ -167,10 +169,14 @@ static bool release_ended_shards(struct table *t) {
     return is_waiting;
 }
 
+/* Idle shards end too. A child that opened after the last write has no record. */
 bool migrate__stream_awaits_children(const struct migrate *m, const struct table *t) {
     const struct stream *st = &t->stream;
+    const uint64_t written_ms = TC_MUTANT("migrate-rollover-prolongs-drain")
+                                    ? UINT64_MAX
+                                    : max_u64(m->drain_ms, m->changed_ms);
     return m->drain == DRAIN_QUIET && st->ended_ms > 0 &&
-           st->listed_ms < st->ended_ms + m->quiet_ms &&
+           st->listed_ms < min_u64(st->ended_ms, written_ms) + m->quiet_ms &&
            !TC_MUTANT("migrate-drain-skips-late-child");
 }
 
@@ -181,6 +187,7 @@ static void finish_listing(struct migrate *m, struct table *t) {
                                          TC_MUTANT("migrate-closed-stream-not-read-to-end"));
     adopt_new_shards(m, t);
     st->listings++;
+    st->repetitions = 0;
     st->listed_ms = st->began_ms;
     st->has_news = true;
     const bool is_urgent = release_ended_shards(t) || has_ended(t) || m->drain == DRAIN_CLOSED ||

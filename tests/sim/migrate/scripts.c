@@ -109,6 +109,14 @@ static void late_child(struct world *w) {
     finish(w);
 }
 
+/* Idle shards end more often than the quiet period, as they do in a large table. */
+static void idle_rollover(struct world *w) {
+    (void)calm(w);
+    copy_and_verify(w);
+    w->shard_life_ms = 1500;
+    require(w, cut_over(w, MINUTE_MS), "the drain does not end");
+}
+
 static bool scans_target(const struct world *w) {
     return w->command.state.tables[0].pass == MIGRATE_VERIFY_TARGET;
 }
@@ -181,6 +189,7 @@ static const struct {
     {"unseen-shard", unseen_shard},
     {"late-parent", late_parent},
     {"late-child", late_child},
+    {"idle-rollover", idle_rollover},
     {"gap-in-last-pass", gap_in_last_pass},
     {"gap-during-write", gap_during_write},
     {"late-and-slow", late_and_slow},
