@@ -191,6 +191,7 @@ def test_sessions_of_flask_expire(cluster):
     while table.scan(ConsistentRead=True)["Count"]:
         assert time.time() < until, "the session is still there"
         time.sleep(0.5)
+    time.sleep(2)  # Flask-Session's reads are eventually consistent, so they may be about a second behind.
     assert browser.get("/joe").text == "nobody"
 
 
