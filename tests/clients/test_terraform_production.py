@@ -52,6 +52,6 @@ def test_a_replica_resource(regions, tmp_path, endpoints):
 
 def test_the_errors_name_the_other_services(cluster, tmp_path):
     output = Terraform(tmp_path, cluster.endpoints[0], "other_services/main.tf").run("apply", "-auto-approve", "-json", codes=(1,))
-    errors = [line["diagnostic"]["summary"] for line in map(json.loads, output.splitlines()) if line["@level"] == "error"]
+    errors = ["{summary} {detail}".format(**line["diagnostic"]) for line in map(json.loads, output.splitlines()) if line["@level"] == "error"]
     expected = ["the operation kms:CreateKey", *(f"the AWS service {name}." for name in ("sqs", "sns", "ec2", "backup", "s3", "monitoring"))]
     assert [text for text in expected if not any(f"Tercet does not implement {text}" in error for error in errors)] == [], errors
