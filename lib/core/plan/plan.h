@@ -110,6 +110,9 @@ struct plan_replica {
     uint64_t table_id;
     uint64_t schema_version; /* that it has applied */
     uint64_t epoch;
+    uint32_t replica_id;
+    /* The members that it has applied, padded with 0. All are 0 if there are more than three. */
+    uint32_t member_ids[PLAN_REPLICAS_PER_GROUP];
     struct tc_slice start;    /* the first key in its range */
     uint64_t parent_group_id; /* the group that it was split or merged from; 0: none */
     uint64_t right_group_id;  /* the second parent of a merged group */

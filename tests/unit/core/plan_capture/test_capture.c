@@ -41,8 +41,11 @@ static void setup(enum plan_status status) {
         const struct tc_slice name = record.nodes[i] = record.stores[i] = tc_slice_str(names[i]);
         record.replica_ids[i] = i + 1;
         nodes[i] = (struct plan_node){.name = name, .zone = name, .store = name, .alive = true};
-        replicas[i] = (struct plan_replica){
-            .node_index = i, .group_id = GROUP, .table_id = 100, .leader = i == 0};
+        replicas[i] = (struct plan_replica){.node_index = i,
+                                            .replica_id = i + 1,
+                                            .group_id = GROUP,
+                                            .table_id = 100,
+                                            .leader = i == 0};
         group.members[i] =
             (struct plan_member){.replica_id = i + 1, .node = name, .node_index = i, .zone = name};
     }
