@@ -172,11 +172,13 @@ static bool leftovers_of_a_deletion_are_deleted(void) {
     const struct plan_replica joined = {.replica_id = 4, .epoch = 8, .member_ids = {1, 2, 4}};
     const struct plan_replica lagging = {.replica_id = 2, .epoch = 4, .member_ids = {1, 2, 9}};
     const struct plan_replica replaced = {.replica_id = 9, .epoch = 4, .member_ids = {1, 2, 9}};
+    const struct plan_replica recovered = {.replica_id = 3, .epoch = 9, .member_ids = {3}};
 
     /* These pairs can still elect a leader, which will archive the last writes. */
     assert_false(are_deleted("old", third, lagging));
     assert_false(are_deleted("old", joined, lagging));
     assert_false(are_deleted("new", lagging, joining)); /* the promotion may be in their logs */
+    assert_false(are_deleted("old", recovered, replaced));
 
     return are_deleted("old", third, learner) && are_deleted("old", third, joining) &&
            are_deleted("old", third, joined) && are_deleted("old", lagging, replaced);
