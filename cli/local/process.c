@@ -27,6 +27,8 @@ enum {
     PATH_BYTES = LAYOUT_PATH_BYTES_MAX + 64,
     COMMAND_BYTES = 8192,
     HTTP_BYTES_MAX = 4 << 20,
+    EXEC_TIMEOUT_MS = 10000,
+    EXEC_POLL_NS = 100000,
 };
 
 static void pid_path(const struct layout *l, const struct layout_daemon *d, char *path) {
@@ -240,6 +242,19 @@ static tc_err spawn_daemon(const char *log, char *const argv[], char *const envp
     return rc == 0 ? TC_OK : rc == ENOENT ? TC_ENOTFOUND : TC_EIO;
 }
 
+static bool has_exited(pid_t child) {
+    siginfo_t info = {0};
+    return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
+}
+
+/* posix_spawn returns before the kernel has given the child its name and its command line. Until
+ * then, process_find may miss the daemon, which would be started again or reported as failed. */
+static void wait_for_exec(pid_t child, const struct layout *l, const struct layout_daemon *d) {
+    const uint64_t until_ms = posix_mono_ms() + EXEC_TIMEOUT_MS;
+    while (!is_daemon_process(child, l, d) && !has_exited(child) && posix_mono_ms() < until_ms)
+        (void)nanosleep(&(struct timespec){.tv_nsec = EXEC_POLL_NS}, NULL);
+}
+
 tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
     struct layout_args args = {0};
     layout_args(l, d, &args);
@@ -257,6 +272,8 @@ tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
     tc_buf_deinit(&environment);
     if (err == TC_OK)
         err = write_pid(l, d, pid);
+    if (err == TC_OK)
+        wait_for_exec(pid, l, d);
     layout_args_deinit(&args);
     return err;
 }

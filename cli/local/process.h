@@ -19,8 +19,9 @@ bool process_is_ending(const struct layout *l, const struct layout_daemon *d);
 int process_run_in_session(int (*fn)(void *user), void *user);
 /* Like fork, but the child is killed when the calling thread ends. A failure is printed. */
 pid_t process_fork_dependent(void);
-/* Start a daemon in the background, appending its output to DIR/log/NODE.log. Call this only
- * from the function given to process_run_in_session. */
+/* Start a daemon in the background, appending its output to DIR/log/NODE.log. Afterwards,
+ * process_find finds it unless it has exited. Call this only from the function given to
+ * process_run_in_session. */
 TC_MUST_USE tc_err process_start(const struct layout *l, const struct layout_daemon *d);
 /* Return true if the daemon is running with the arguments that the current layout gives it. */
 bool process_is_current(const struct layout *l, const struct layout_daemon *d);

@@ -14,5 +14,6 @@ void a_few_failures_are_tolerated(void **state);
 void metrics_are_summed(void **state);
 /* test_process.c */
 void daemons_share_a_new_session(void **state);
+void a_started_daemon_is_found_at_once(void **state);
 
 #endif

@@ -254,6 +254,7 @@ int main(void) {
         cmocka_unit_test(invalid_command_lines_are_rejected),
         cmocka_unit_test(help_has_every_section),
         cmocka_unit_test(daemons_share_a_new_session),
+        cmocka_unit_test(a_started_daemon_is_found_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
