@@ -206,14 +206,14 @@ step_package() {
 }
 
 step_integration() {
-  packages tests/integration/packages.txt tests/integration/client_packages.txt
+  packages tests/integration/packages.txt tests/integration/client_packages.txt tests/chaos/packages.txt
   build release
   TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/release
 }
 
 # Many tests kill and restart daemons, and would not notice one that a sanitizer has stopped. Some preload a library.
 step_integration_asan() {
-  packages tests/integration/packages.txt tests/integration/client_packages.txt
+  packages tests/integration/packages.txt tests/integration/client_packages.txt tests/chaos/packages.txt
   build dev
   local reports code=0
   reports=$(mktemp -d "$root/build/dev/reports.XXXX")
