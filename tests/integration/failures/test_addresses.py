@@ -284,7 +284,7 @@ def test_a_running_cluster_is_left_unchanged(cluster):
     conf = (cluster.data / "cluster.conf").read_text()
     before = {d["node"]: d["pid"] for d in cluster.ps()}
     done = cluster.tercet("local", "up", "--data", cluster.data, "--port", str(cluster.port + 400), check=False)
-    assert done.returncode == 1 and f"http://127.0.0.1:{cluster.port} " in done.stderr and f"down --data '{cluster.data}'" in done.stderr, done
+    assert done.returncode == 1 and f"http://127.0.0.1:{cluster.port}," in done.stderr and f"down --data '{cluster.data}'" in done.stderr, done
     assert (cluster.data / "cluster.conf").read_text() == conf
     assert {d["node"]: d["pid"] for d in cluster.ps()} == before
 
