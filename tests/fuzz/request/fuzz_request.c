@@ -259,7 +259,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len) {
     struct exec exec = {.metrics = &metrics,
                         .endpoint = "a",
                         .kms_key_names = "*",
-                        .limits = {40000, 80000, 2500, 1000}};
+                        .limits = {.table_units_max = 40000,
+                                   .account_units_max = 80000,
+                                   .tables_max = 2500,
+                                   .increment_min_ms = 1000}};
     pthread_mutex_init(&exec.connected.lock, NULL);
     exec.region = "us-east-1";
     exec.traffic = traffic_new(0);
