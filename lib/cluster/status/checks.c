@@ -127,6 +127,14 @@ static bool is_zero_everywhere(const struct status *s, const char *metric) {
     return r.count > 0 && r.max == 0;
 }
 
+/* Return true if a daemon with this role runs, and may do its work, but does not respond here. */
+static bool may_work_unseen(const struct status *s, const char *role) {
+    for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++)
+        if (status__has_role(d, role) && d->report == NULL && !status__is_lost(d))
+            return true;
+    return false;
+}
+
 static void check_services(struct status *s) {
     static const struct status_advice
         unserved = {"TercetNothingServed", "Check that storage nodes in two zones are running.",
@@ -139,10 +147,10 @@ static void check_services(struct status *s) {
                    "docs/runbooks/job-stalled.md"};
     if (is_zero_everywhere(s, "tercet_router_serving"))
         status_add(s, true, &unserved, "no router reaches a storage leader, so nothing is served");
-    if (is_zero_everywhere(s, "tercet_autoadmin_holder"))
+    if (is_zero_everywhere(s, "tercet_autoadmin_holder") && !may_work_unseen(s, "autoadmin"))
         status_add(s, true, &no_admin, "no autoadmin is active, so lost replicas are not replaced");
     if (is_zero_everywhere(s, "tercet_scrubber_jobs_enabled") &&
-        status_count(s, "backup", NULL).ready == 0)
+        status_count(s, "backup", NULL).ready == 0 && !may_work_unseen(s, "backup"))
         status_add(s, true, &no_jobs, "no daemon runs backups, restores, exports and imports");
 }
 

@@ -195,6 +195,20 @@ static void the_most_urgent_cause_comes_first(void **state) {
     assert_int_equal(status.findings[0].cause, 1);
 }
 
+static void a_daemon_that_is_cut_off_may_be_the_active_one(void **state) {
+    (void)state;
+    report("autoadmin-*", "tercet_autoadmin_holder 0");
+    report("scrubber-*", "tercet_scrubber_jobs_enabled 0");
+    silence("backup-a", STATUS_STOPPED);
+    silence("*-[bc]", STATUS_CUT_OFF);
+    EXPECT(STATUS_SERVED, "All tables are served.", "*", "*");
+    silence("autoadmin-[bc]", STATUS_STOPPED);
+    silence("backup-[bc]", STATUS_STOPPED);
+    status.finding_count = 0;
+    status_check(&status);
+    assert_matches(status.diagnosis.effect_text, "*cannot be created*restores wait.");
+}
+
 static void an_observer_that_is_cut_off_claims_no_outage(void **state) {
     (void)state;
     silence("*-[bc]", STATUS_CUT_OFF);
@@ -317,6 +331,7 @@ int main(void) {
         TEST(one_dead_node_does_not_explain_a_lost_quorum),
         TEST(an_isolated_node_is_no_outage),
         TEST(the_most_urgent_cause_comes_first),
+        TEST(a_daemon_that_is_cut_off_may_be_the_active_one),
         TEST(an_observer_that_is_cut_off_claims_no_outage),
         TEST(groups_may_have_vanished_with_three_nodes),
         TEST(a_full_disk_matters_while_its_node_leads),
