@@ -253,11 +253,12 @@ struct stream {
     uint64_t began_ms;                           /* of the present listing; 0: none has begun */
     uint64_t listed_ms;                          /* when the last complete one began */
     uint64_t ended_ms;                           /* when a shard last ended, at the latest */
-    bool was_disabled;                           /* on every page of the present listing */
-    bool had_ended;  /* every shard had, when the present listing began */
-    bool is_closed;  /* the stream is disabled, and all of it has been read */
-    bool has_news;   /* read_until_ms must be computed again */
-    bool is_located; /* no record that is written from now on can be missed unnoticed */
+    uint64_t covered_ms; /* as read_until_ms, but no unlisted or unread shard began earlier */
+    bool was_disabled;   /* on every page of the present listing */
+    bool had_ended;      /* every shard had, when the present listing began */
+    bool is_closed;      /* the stream is disabled, and all of it has been read */
+    bool has_news;       /* read_until_ms must be computed again */
+    bool is_located;     /* no record that is written from now on can be missed unnoticed */
 };
 
 void migrate__stream_open(struct migrate *m, struct table *t);
@@ -265,7 +266,7 @@ void migrate__stream_close(struct table *t);
 void migrate__stream_list_soon(struct migrate *m, struct table *t);
 /* Return true if a quiet drain needs another listing, because a child may be listed late. */
 bool migrate__stream_awaits_children(const struct migrate *m, const struct table *t);
-/* Update the table's read_until_ms and is_located. */
+/* Update the table's read_until_ms, covered_ms and is_located. */
 void migrate__stream_plan(struct migrate *m, struct table *t);
 void migrate__note_gap(struct migrate *m, struct table *t, const char *why);
 void migrate__shard_read(struct migrate *m, struct shard *s, uint64_t delay_ms);

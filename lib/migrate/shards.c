@@ -190,8 +190,9 @@ static void finish_listing(struct migrate *m, struct table *t) {
     st->repetitions = 0;
     st->listed_ms = st->began_ms;
     st->has_news = true;
+    /* A write that is still unread can make a quiet drain await the children of any recent end. */
     const bool is_urgent = release_ended_shards(t) || has_ended(t) || m->drain == DRAIN_CLOSED ||
-                           migrate__stream_awaits_children(m, t);
+                           (m->drain == DRAIN_QUIET && st->listed_ms < st->ended_ms + m->quiet_ms);
     forget_trimmed_shards(t);
     st->began_ms = 0;
     if (!st->is_closed)
@@ -273,6 +274,11 @@ static void survey_shards(struct table *t) {
     if (until_ms == UINT64_MAX)
         until_ms = st->listed_ms;
     t->saved->read_until_ms = max_u64(until_ms, t->saved->since_ms);
+    /* A shard can have closed long before its end is read, so only a listing rules out children. */
+    if (st->is_located || TC_MUTANT("migrate-unread-child-overlooked"))
+        st->covered_ms = TC_MUTANT("migrate-unlisted-child-overlooked")
+                             ? until_ms
+                             : min_u64(until_ms, st->listed_ms);
 }
 
 void migrate__stream_plan(struct migrate *m, struct table *t) {

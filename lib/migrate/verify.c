@@ -99,7 +99,7 @@ static void read_target(struct migrate *m, struct batch *b) {
 
 static struct key *next_doubt(const struct migrate *m, const struct table *t) {
     struct key *k = migrate__key_first(t, KEY_SETTLING);
-    const uint64_t known_ms = m->config.follows ? t->saved->read_until_ms : m->now_ms;
+    const uint64_t known_ms = m->config.follows ? t->stream.covered_ms : m->now_ms;
     if (k && k->since_ms + m->config.settle_ms <= known_ms)
         return k;
     return migrate__key_first(t, KEY_DOUBTED);

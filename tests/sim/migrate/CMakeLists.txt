@@ -11,7 +11,7 @@ set_target_properties(tercet-sim-migrate PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${P
 add_test(NAME sim_migrate COMMAND tercet-sim-migrate --seeds 40)
 set_tests_properties(sim_migrate PROPERTIES LABELS sim TIMEOUT 300)
 foreach(script old-stream long-absence lost-first-record unseen-shard late-parent late-child
-        idle-rollover gap-in-last-pass gap-during-write late-and-slow late-after-gap)
+        idle-rollover unread-child gap-in-last-pass gap-during-write late-and-slow late-after-gap)
     add_test(NAME sim_migrate_${script} COMMAND tercet-sim-migrate --scenario ${script} --seeds 3)
     set_tests_properties(sim_migrate_${script} PROPERTIES LABELS sim TIMEOUT 300)
 endforeach()

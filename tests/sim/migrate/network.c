@@ -49,7 +49,8 @@ static void choose_failure(struct world *w, struct request *r) {
             endpoint_error(r, 400, "ExpiredTokenException", "The security token has expired");
             r->is_transient = true;
         }
-    } else if (chance(p, f->throttled) || (is_write(r) && w->throttles_writes)) {
+    } else if (chance(p, f->throttled) ||
+               (w->throttled_operation && strcmp(r->operation, w->throttled_operation) == 0)) {
         r->arrives_ms = 0;
         endpoint_error(r, 400, operations[find_operation(w, r->operation)].throttling_error,
                        "Rate exceeded");

@@ -117,6 +117,27 @@ static void idle_rollover(struct world *w) {
     require(w, cut_over(w, MINUTE_MS), "the drain does not end");
 }
 
+/* A verification meets a change whose record is in a new shard, which cannot be listed or read. */
+static void unread_child(struct world *w) {
+    struct replica *source = calm(w);
+    copy_and_verify(w);
+    command_stop(w);
+    migrate_table_set_pass(&command_state(w)->tables[0], MIGRATE_VERIFY_SOURCE);
+    check_begin_findings(w);
+    w->throttled_operation = "Scan";
+    (void)follow_until(w, NULL, 1000);
+    streams_roll_over(w, source);
+    change(w, source);
+    w->throttled_operation = "GetRecords"; /* the parent's end is read after the doubt is raised */
+    (void)follow_until(w, NULL, 4000);
+    w->throttled_operation = w->seed % 2 ? "DescribeStream" : "GetShardIterator";
+    (void)follow_until(w, NULL, MINUTE_MS);
+    w->throttled_operation = NULL;
+    require(w, follow_until(w, is_current, PROGRESS_MS), "the target does not become current");
+    check_end_findings(w);
+    finish(w);
+}
+
 static bool scans_target(const struct world *w) {
     return w->command.state.tables[0].pass == MIGRATE_VERIFY_TARGET;
 }
@@ -136,14 +157,15 @@ static void gap_during_write(struct world *w) {
     struct replica *source = calm(w);
     w->shard_life_ms = SHARD_LIFE_MS;
     copy_and_verify(w);
-    w->throttles_writes = w->may_have_gap = true;
+    w->throttled_operation = "BatchWriteItem";
+    w->may_have_gap = true;
     change(w, source);
     (void)follow_until(w, NULL, 1000);
     change(w, source);
     world_pass_hours(w, 25, false);
     (void)follow_until(w, NULL, 1000);
     require(w, follow_until(w, is_verified, PROGRESS_MS), "the tables are not verified");
-    w->throttles_writes = false;
+    w->throttled_operation = NULL;
     require(w, follow_until(w, is_current, PROGRESS_MS), "the target does not become current");
     finish(w);
 }
@@ -190,6 +212,7 @@ static const struct {
     {"late-parent", late_parent},
     {"late-child", late_child},
     {"idle-rollover", idle_rollover},
+    {"unread-child", unread_child},
     {"gap-in-last-pass", gap_in_last_pass},
     {"gap-during-write", gap_during_write},
     {"late-and-slow", late_and_slow},

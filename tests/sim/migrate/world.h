@@ -157,7 +157,7 @@ struct world {
     bool rejects_empty_shards; /* their StartingSequenceNumber is not a valid position */
     uint32_t rollover;
     uint64_t shard_life_ms;
-    bool throttles_writes;
+    const char *throttled_operation; /* or NULL */
     uint64_t sequence;
     bool may_have_gap; /* something has happened that justifies a finding of a gap */
     bool has_old_streams;
