@@ -114,7 +114,7 @@ static void assert_rejected(const char *json, const char *message) {
     assert_false(index_item_check(&s, item, TC_SLICE_EMPTY, tc_buf_slice(&base), &fault));
     index_fault_text(&fault, /* updated= */ false, &out);
     tc_buf_append_u8(&out, 0);
-    assert_string_equal(out.data, message);
+    assert_string_equal((const char *)out.data, message);
     tc_buf_deinit(&t.bytes);
     tc_buf_deinit(&base);
     tc_buf_deinit(&out);
