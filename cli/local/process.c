@@ -249,10 +249,16 @@ static bool has_exited(pid_t child) {
 
 /* posix_spawn returns before the kernel has given the child its name and its command line. Until
  * then, process_find may miss the daemon, which would be started again or reported as failed. */
-static void wait_for_exec(pid_t child, const struct layout *l, const struct layout_daemon *d) {
+static tc_err wait_for_exec(pid_t child, const struct layout *l, const struct layout_daemon *d) {
     const uint64_t until_ms = posix_mono_ms() + EXEC_TIMEOUT_MS;
-    while (!is_daemon_process(child, l, d) && !has_exited(child) && posix_mono_ms() < until_ms)
+    while (!is_daemon_process(child, l, d) && !has_exited(child)) {
+        if (posix_mono_ms() >= until_ms) {
+            (void)kill(child, SIGKILL); /* a later command could not find it to stop it */
+            return TC_ETIMEOUT;
+        }
         (void)nanosleep(&(struct timespec){.tv_nsec = EXEC_POLL_NS}, NULL);
+    }
+    return TC_OK;
 }
 
 tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
@@ -273,7 +279,7 @@ tc_err process_start(const struct layout *l, const struct layout_daemon *d) {
     if (err == TC_OK)
         err = write_pid(l, d, pid);
     if (err == TC_OK)
-        wait_for_exec(pid, l, d);
+        err = wait_for_exec(pid, l, d);
     layout_args_deinit(&args);
     return err;
 }
