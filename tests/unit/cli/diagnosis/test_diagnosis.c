@@ -209,6 +209,24 @@ static void a_daemon_that_is_cut_off_may_be_the_active_one(void **state) {
     assert_matches(status.diagnosis.effect_text, "*cannot be created*restores wait.");
 }
 
+static void an_autoadmin_of_another_cluster_is_not_the_active_one(void **state) {
+    (void)state;
+    report("autoadmin-*", "tercet_autoadmin_holder 0");
+    silence("autoadmin-c", STATUS_RUNNING);
+    status_check(&status);
+    assert_matches(status.diagnosis.effect_text, "*tables cannot be created or deleted.");
+}
+
+static void routers_that_are_cut_off_may_be_serving(void **state) {
+    (void)state;
+    report("router-*", "tercet_router_serving 0");
+    silence("*-[bc]", STATUS_CUT_OFF);
+    status_check(&status);
+    assert_int_equal(status.diagnosis.effect, STATUS_UNKNOWN);
+    for (size_t i = 0; i < status.finding_count; i++)
+        assert_null(strstr(status.findings[i].text, "nothing is served"));
+}
+
 static void an_observer_that_is_cut_off_claims_no_outage(void **state) {
     (void)state;
     silence("*-[bc]", STATUS_CUT_OFF);
@@ -332,6 +350,8 @@ int main(void) {
         TEST(an_isolated_node_is_no_outage),
         TEST(the_most_urgent_cause_comes_first),
         TEST(a_daemon_that_is_cut_off_may_be_the_active_one),
+        TEST(an_autoadmin_of_another_cluster_is_not_the_active_one),
+        TEST(routers_that_are_cut_off_may_be_serving),
         TEST(an_observer_that_is_cut_off_claims_no_outage),
         TEST(groups_may_have_vanished_with_three_nodes),
         TEST(a_full_disk_matters_while_its_node_leads),
