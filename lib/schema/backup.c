@@ -18,6 +18,7 @@ Tercet__Pb__BackupRecord *schema_backup(const Tercet__Pb__TableDescriptor *d, st
     r->at_ms = now_ms + SCHEMA_CLOCK_SKEW_MS;
     r->table = proto_arena_copy(arena, &d->base);
     r->table->status = TERCET__PB__TABLE_STATUS__TABLE_ACTIVE;
+    r->table->archived = false;
     r->table->global = NULL;
     return r;
 }

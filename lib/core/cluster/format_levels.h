@@ -32,6 +32,7 @@ enum {
     FORMAT_LEVEL_ARCHIVE_POSITIONS = 4, /* restore points have log positions */
     FORMAT_LEVEL_AUTO_SCALING = 4,      /* table records hold scalable targets */
     FORMAT_LEVEL_DELAYED_VERSIONS = 4,  /* a global item's version can be older than its entry */
+    FORMAT_LEVEL_EARLY_DROPS = 4,       /* a table's record may still have a dropped ID */
     FORMAT_LEVEL_EVENTS = 4,            /* storage nodes save the history of events */
     FORMAT_LEVEL_FINAL_KEYS = 4,        /* older routers may return one as LastEvaluatedKey */
     FORMAT_LEVEL_ITEM_UNITS = 4,        /* the outcomes of transactions have item_units */

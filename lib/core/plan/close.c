@@ -79,7 +79,7 @@ uint64_t plan_close_step(struct plan_close *c, const struct plan_snapshot *s, st
                          uint64_t now_ns) {
     TC_ASSERT(t->status == PLAN_DELETING && !t->partial);
     const uint64_t later_ns = now_ns + PLAN_CLOSE_PATIENCE_MS * UINT64_C(1000000);
-    const bool exempt = t->schema.len == 0 || t->source == PLAN_SOURCE_FAILED;
+    const bool exempt = t->archived || t->schema.len == 0 || t->source == PLAN_SOURCE_FAILED;
     uint64_t group_id = 0;
     const enum close_wait wait = c->done || exempt ? WAIT_NONE : longest_wait(s, t, &group_id);
     if (c->report_ns == 0)

@@ -170,6 +170,19 @@ static bool is_unsettled(enum plan_status status) {
     return status == PLAN_CREATING || status == PLAN_DELETING;
 }
 
+enum plan_use plan__use_of(const struct plan_snapshot *s, uint64_t table_id) {
+    for (uint32_t i = 0; i < s->table_count; i++) {
+        const struct plan_table *t = &s->tables[i];
+        const enum plan_use use = is_unsettled(t->status) ? PLAN_UNSETTLED : PLAN_SETTLED;
+        if (t->table_id == table_id)
+            return use;
+        for (uint32_t k = 0; k < t->index_count; k++)
+            if (t->indexes[k].table_id == table_id)
+                return is_unsettled(t->indexes[k].status) ? PLAN_UNSETTLED : use;
+    }
+    return PLAN_UNUSED;
+}
+
 bool plan_has_unsettled(const struct plan_table *t) {
     bool any = is_unsettled(t->status);
     for (uint32_t k = 0; k < t->index_count; k++)

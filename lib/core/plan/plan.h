@@ -110,9 +110,6 @@ struct plan_replica {
     uint64_t table_id;
     uint64_t schema_version; /* that it has applied */
     uint64_t epoch;
-    uint32_t replica_id;
-    /* The members that it has applied, padded with 0. All are 0 if there are more than three. */
-    uint32_t member_ids[PLAN_REPLICAS_PER_GROUP];
     struct tc_slice start;    /* the first key in its range */
     uint64_t parent_group_id; /* the group that it was split or merged from; 0: none */
     uint64_t right_group_id;  /* the second parent of a merged group */
@@ -121,6 +118,7 @@ struct plan_replica {
         provisioned; /* its part of the table's throughput, in permille of a partition's limit */
     bool leader;
     bool cannot_vote; /* it has lost its promises for good, by a rollback or by damage */
+    bool only_member; /* `tercet recover` has left the group with this member alone */
     bool has_entries; /* its log has had an entry, or damage may hide one */
     bool has_items;
     bool partial;     /* the snapshot may lack other groups with its table ID */
@@ -185,6 +183,7 @@ struct plan_table {
     bool restorable;   /* it can be restored after deletion, so deletion waits for the archive */
     bool has_captures; /* even a DISABLED stream or destination may have unarchived records */
     bool closing;      /* DELETING: its transactions need its groups (core/plan/close.h) */
+    bool archived;     /* DELETING: its record says that the wait for the archive is over */
     bool may_hide;     /* DELETING: it has waited long, and can become a tombstone */
     uint64_t stuck_group_id;    /* the group that has kept it closing for a long time; 0: none */
     bool enabling;              /* a capture is ENABLING, so a new table stays CREATING */
@@ -298,8 +297,8 @@ struct plan_snapshot {
     uint32_t group_count;
     const struct plan_order *orders;
     uint32_t order_count;
-    /* Tables that were dropped while a node was unreachable. That node may return with a
-     * replica. */
+    /* Tables and indexes that were dropped while a node was unreachable, or placed again. Such an
+     * ID has no effect while a table's record has it, because it is recorded first. */
     const uint64_t *dropped_ids;
     uint32_t dropped_count;
     /* Groups with a split or merge in progress. */
@@ -324,7 +323,9 @@ enum plan_action_type {
     PLAN_DELETE_REPLICA, /* delete the replica of group_id on node_index */
     PLAN_DROP_TABLE,     /* remove a table's records; remember its ID if a node is unreachable */
     PLAN_HIDE_TABLE,     /* replace a DELETING table's record with a tombstone */
-    PLAN_FORGET_DROPPED, /* forget dropped_ids[dropped_index]: no node has a replica of it */
+    PLAN_MARK_ARCHIVED,  /* record that the archive has all that it needs of a DELETING table */
+    PLAN_FORGET_DROPPED, /* forget dropped_ids[dropped_index]: it is in use, or nothing is left */
+    PLAN_FORGET_GROUPS,  /* remove the placement records of the dropped table_id */
     PLAN_CHANGE_REPLICA, /* ask leader_node to replace replica_id with one on node_index */
     PLAN_HEAL_REPLICA,   /* ask leader_node to promote the log replica replica_id */
     PLAN_TRANSFER,       /* ask leader_node to transfer leadership to replica_id */

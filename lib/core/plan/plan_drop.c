@@ -16,21 +16,32 @@ static bool may_hold_unreported(const struct plan_snapshot *s, struct tc_slice n
     return false;
 }
 
-/* Return the highest number of members of one of the table's groups that may be unreported. */
-static uint32_t most_hidden_members(const struct plan_snapshot *s, uint64_t table_id) {
-    uint32_t most = 0;
-    for (uint32_t i = 0; i < s->partition_count; i++) {
-        const struct plan_partition *p = &s->partitions[i];
-        uint32_t count = 0;
-        for (uint32_t k = 0; p->table_id == table_id && k < PLAN_REPLICAS_PER_GROUP; k++)
-            count += may_hold_unreported(s, p->nodes[k]);
-        most = count > most ? count : most;
-    }
-    return most;
+static uint32_t count_hidden_members(const struct plan_snapshot *s,
+                                     const struct plan_partition *p) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++)
+        count += may_hold_unreported(s, p->nodes[i]);
+    return count;
 }
 
 bool plan__hidden_replicas(const struct plan_snapshot *s, uint64_t table_id) {
-    return most_hidden_members(s, table_id) > 0;
+    for (uint32_t i = 0; i < s->partition_count; i++)
+        if (s->partitions[i].table_id == table_id && count_hidden_members(s, &s->partitions[i]) > 0)
+            return true;
+    return false;
+}
+
+/* Return true if unreachable nodes may hold a majority of one of the table's groups. */
+static bool has_hidden_quorum(const struct plan_snapshot *s, uint64_t table_id) {
+    for (uint32_t i = 0; i < s->partition_count; i++) {
+        const struct plan_partition *p = &s->partitions[i];
+        uint32_t members = 0;
+        for (uint32_t k = 0; k < PLAN_REPLICAS_PER_GROUP; k++)
+            members += p->replica_ids[k] != 0;
+        if (p->table_id == table_id && 2 * count_hidden_members(s, p) > members)
+            return true;
+    }
+    return false;
 }
 
 bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t table_id,
@@ -50,8 +61,8 @@ bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t tabl
 }
 
 bool plan__delete_replicas(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out) {
-    return table_id == 0 || (plan__delete_reported_replicas(s, table_id, out) &&
-                             2 * most_hidden_members(s, table_id) < PLAN_REPLICAS_PER_GROUP);
+    return table_id == 0 ||
+           (plan__delete_reported_replicas(s, table_id, out) && !has_hidden_quorum(s, table_id));
 }
 
 /* Return true if the table's last writes may not be archived yet. A leaderless group is waited for
@@ -160,7 +171,7 @@ static bool is_closed(const struct plan_snapshot *s, const struct plan_table *t,
  * a router with an old record could write to it instead of to a new table of that name. */
 static void hide_table(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    if (!t->may_hide || 2 * most_hidden_members(s, t->table_id) > PLAN_REPLICAS_PER_GROUP)
+    if (!t->may_hide || has_hidden_quorum(s, t->table_id))
         return;
     for (uint32_t i = 0; i < s->replica_count; i++) {
         if (s->replicas[i].table_id != t->table_id)
@@ -173,6 +184,23 @@ static void hide_table(const struct plan_snapshot *s, uint32_t table, struct pla
     struct plan_action *a = plan__add(out, PLAN_HIDE_TABLE);
     if (a)
         a->table_index = table;
+}
+
+/* The end of the wait is recorded before any replica is deleted. What is left of a group afterward
+ * can look as if it might elect a leader, although it never will. */
+static void finish_archiving(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
+    const struct plan_table *t = &s->tables[table];
+    if (!end_captures(s, table, out) || awaits_recovery(s, t, out) ||
+        awaits_final_schema(s, table, out) || awaits_archive(s, t) ||
+        has_hidden_quorum(s, t->table_id)) {
+        hide_table(s, table, out);
+        return;
+    }
+    struct plan_action *a = plan__add(out, PLAN_MARK_ARCHIVED);
+    if (a) {
+        a->table_index = table;
+        a->table_id = t->table_id;
+    }
 }
 
 /* Stores keep a group for a while after it was split or merged, even if its table is deleted. */
@@ -197,9 +225,8 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
         close_groups(s, table, out);
         return;
     }
-    if (!end_captures(s, table, out) || awaits_recovery(s, t, out) ||
-        awaits_final_schema(s, table, out) || awaits_archive(s, t)) {
-        hide_table(s, table, out);
+    if (!t->archived && (t->restorable || t->has_captures || s->backup_pending)) {
+        finish_archiving(s, table, out);
         return;
     }
     bool gone = plan__delete_replicas(s, t->table_id, out);
@@ -214,14 +241,33 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
     a->node_silent = t->table_id != 0 && !plan__sees_all_replicas(s);
 }
 
+static bool has_placement_records(const struct plan_snapshot *s, uint64_t table_id) {
+    for (uint32_t i = 0; i < s->partition_count; i++)
+        if (s->partitions[i].table_id == table_id)
+            return true;
+    return false;
+}
+
+/* Plan the removal of what is left of a dropped ID. Return true if its record has no further use.
+ */
+static bool clean_up(const struct plan_snapshot *s, uint64_t table_id, struct plan_out *out) {
+    if (table_id < PLAN_FIRST_ID)
+        return true; /* no table can have such an ID */
+    const enum plan_use use = plan__use_of(s, table_id);
+    if (use != PLAN_UNUSED)
+        return use == PLAN_SETTLED;
+    const bool has_records = has_placement_records(s, table_id);
+    struct plan_action *a = has_records ? plan__add(out, PLAN_FORGET_GROUPS) : NULL;
+    if (a)
+        a->table_id = table_id;
+    return plan__delete_reported_replicas(s, table_id, out) && !has_records &&
+           plan__sees_all_replicas(s);
+}
+
 void plan__dropped(const struct plan_snapshot *s, struct plan_out *out) {
     for (uint32_t i = 0; i < s->dropped_count; i++) {
-        /* No table can have an ID below PLAN_FIRST_ID, so such a record has no replicas. */
-        if (s->dropped_ids[i] >= PLAN_FIRST_ID &&
-            (!plan__delete_reported_replicas(s, s->dropped_ids[i], out) ||
-             !plan__sees_all_replicas(s)))
-            continue;
-        struct plan_action *a = plan__add(out, PLAN_FORGET_DROPPED);
+        struct plan_action *a =
+            clean_up(s, s->dropped_ids[i], out) ? plan__add(out, PLAN_FORGET_DROPPED) : NULL;
         if (a)
             a->dropped_index = i;
     }

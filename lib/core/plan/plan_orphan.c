@@ -25,14 +25,8 @@ static bool is_superseded(const struct plan_snapshot *s, const struct plan_repli
 
 /* Return true if the ID was allocated but no table, index or dropped-table record uses it. */
 static bool is_forgotten(const struct plan_snapshot *s, uint64_t table_id) {
-    for (uint32_t i = 0; i < s->table_count; i++) {
-        const struct plan_table *t = &s->tables[i];
-        if (t->table_id == table_id)
-            return false;
-        for (uint32_t k = 0; k < t->index_count; k++)
-            if (t->indexes[k].table_id == table_id)
-                return false;
-    }
+    if (plan__use_of(s, table_id) != PLAN_UNUSED)
+        return false;
     for (uint32_t i = 0; i < s->dropped_count; i++)
         if (s->dropped_ids[i] == table_id)
             return false;

@@ -18,9 +18,8 @@ bool plan__find_node(const struct plan_snapshot *s, struct tc_slice name, uint32
 bool plan__sees_all_replicas(const struct plan_snapshot *s);
 /* Return how many reachable nodes have a replica of the group. */
 uint32_t plan__holders(const struct plan_snapshot *s, uint64_t group_id);
-/* Return true if the reachable nodes have enough voting members of the group to elect a leader.
- * A deletion can leave learners and replaced members behind, so they count only if a member is
- * lost. */
+/* Return true if the reachable nodes have the group's only member, or enough replicas for a
+ * majority. Learners count, because their promotion may be in the log. */
 bool plan__may_elect(const struct plan_snapshot *s, uint64_t group_id);
 bool plan__cannot_vote(const struct plan_snapshot *s, uint64_t group_id, uint32_t node);
 bool plan__has_leader(const struct plan_snapshot *s, uint64_t group_id);
@@ -48,6 +47,13 @@ bool plan__create_index_replicas(const struct plan_snapshot *s, uint32_t table,
                                  const struct plan_index *index, struct plan_out *out);
 
 /* index.c */
+/* Whether a table's record has an ID, for the table or for one of its indexes. */
+enum plan_use {
+    PLAN_UNUSED,
+    PLAN_UNSETTLED, /* the table or that index is CREATING or DELETING */
+    PLAN_SETTLED,
+};
+enum plan_use plan__use_of(const struct plan_snapshot *s, uint64_t table_id);
 bool plan__has_current_schema(const struct plan_table *t, const struct plan_group *g);
 /* Send the table's schema to the groups that have an older one. Return false if the schema needs a
  * new version first, in which case no other action may write the table's record in this round. */
@@ -81,8 +87,6 @@ void plan__grow_busy(const struct plan_snapshot *s, uint32_t table, struct plan_
 /* Return true if the node is unreachable and the operator has drained it. The planner does not wait
  * for such a node. */
 bool plan__abandoned(const struct plan_node *n);
-/* Return true if a member in the record has lost its disk or its promises, or was abandoned. */
-bool plan__has_lost_member(const struct plan_snapshot *s, const struct plan_partition *p);
 /* Return true if one of these groups has no leader and has lost a majority of the stores that held
  * its replicas. */
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);

@@ -23,6 +23,7 @@ const char *shell_action_name(enum plan_action_type type) {
         [PLAN_DELETE_REPLICA] = "delete_replica",
         [PLAN_DROP_TABLE] = "drop_table",
         [PLAN_HIDE_TABLE] = "hide_table",
+        [PLAN_MARK_ARCHIVED] = "mark_archived",
         [PLAN_CHANGE_REPLICA] = "change_replica",
         [PLAN_HEAL_REPLICA] = "heal_replica",
         [PLAN_TRANSFER] = "transfer",
@@ -30,6 +31,7 @@ const char *shell_action_name(enum plan_action_type type) {
         [PLAN_ORDER_MOVE] = "order_move",
         [PLAN_DROP_ORDER] = "drop_order",
         [PLAN_FORGET_DROPPED] = "forget_dropped",
+        [PLAN_FORGET_GROUPS] = "forget_groups",
         [PLAN_PLACE_INDEX] = "place_index",
         [PLAN_BACKFILL] = "backfill",
         [PLAN_INDEX_ACTIVE] = "index_active",
@@ -151,6 +153,10 @@ tc_err shell_execute(struct catalog *system, const struct shell_view *v, struct 
         return shell_drop_table(system, v, a);
     case PLAN_HIDE_TABLE:
         return shell_hide_table(system, v, a);
+    case PLAN_MARK_ARCHIVED:
+        return shell_mark_archived(system, v, a);
+    case PLAN_FORGET_GROUPS:
+        return shell_forget_groups(system, v, a);
     case PLAN_FORGET_DROPPED:
         return shell_forget_dropped(system, v, a);
     case PLAN_CHANGE_REPLICA:

@@ -60,6 +60,10 @@ TC_MUST_USE tc_err shell_unplace(struct catalog *system, const struct shell_view
                                  const struct plan_action *a);
 TC_MUST_USE tc_err shell_unplace_index(struct catalog *system, const struct shell_view *v,
                                        const struct plan_action *a);
+TC_MUST_USE tc_err shell_mark_archived(struct catalog *system, const struct shell_view *v,
+                                       const struct plan_action *a);
+TC_MUST_USE tc_err shell_forget_groups(struct catalog *system, const struct shell_view *v,
+                                       const struct plan_action *a);
 TC_MUST_USE tc_err shell_forget_dropped(struct catalog *system, const struct shell_view *v,
                                         const struct plan_action *a);
 

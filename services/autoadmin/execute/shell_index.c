@@ -1,6 +1,7 @@
 /* Actions that update the catalog records of tables, indexes and schemas, from creation to
  * deletion. */
 #include "base/assert.h"
+#include "core/cluster/format_levels.h"
 #include "engine/system/tombstone.h"
 #include "proto/methods.h"
 #include "shell_execute_private.h"
@@ -97,6 +98,14 @@ tc_err shell_set_schema(struct catalog *system, const struct shell_view *v,
 
 /* ---- deletion */
 
+tc_err shell_mark_archived(struct catalog *system, const struct shell_view *v,
+                           const struct plan_action *a) {
+    struct shell_table t;
+    TC_TRY(shell_table_copy(v, a->table_index, &t));
+    t.d.archived = true;
+    return shell_table_write(system, &t);
+}
+
 /* The record already exists if this is a retry after a crash. */
 static tc_err remember_dropped(struct catalog *system, uint64_t table_id) {
     char name[MODEL_NAME_BYTES];
@@ -138,6 +147,11 @@ static tc_err forget_partitions(struct catalog *system, const struct shell_view 
         if (v->partitions[i]->table_id == table_id)
             TC_TRY(delete_partition_record(system, &v->partition_records.at[i]));
     return TC_OK;
+}
+
+tc_err shell_forget_groups(struct catalog *system, const struct shell_view *v,
+                           const struct plan_action *a) {
+    return forget_partitions(system, v, a->table_id, /* node_silent= */ false);
 }
 
 tc_err shell_drop_table(struct catalog *system, const struct shell_view *v,
@@ -193,23 +207,36 @@ static void unplace_index(Tercet__Pb__IndexDescriptor *x) {
     x->backfilling = false;
 }
 
-/* The table's record is written first, and conditionally, so that the groups of a table that has
- * become ACTIVE meanwhile are never dropped. The old ids are then recorded as dropped, which
- * deletes the replicas that are left. */
+static tc_err drop_ids(struct catalog *system, const uint64_t *ids, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (ids[i] != 0)
+            TC_TRY(remember_dropped(system, ids[i]));
+    return TC_OK;
+}
+
+/* Write a table's record that no longer has these ids. They are recorded as dropped first, so that
+ * their groups are removed even if this stops halfway. An older autoadmin would remove them even if
+ * the table has become ACTIVE meanwhile, so they are then recorded last. */
+static tc_err replace_ids(struct catalog *system, const struct shell_view *v, struct shell_table *t,
+                          const uint64_t *ids, size_t count) {
+    if (v->format_level >= FORMAT_LEVEL_EARLY_DROPS)
+        TC_TRY(drop_ids(system, ids, count));
+    TC_TRY(shell_table_write(system, t));
+    return drop_ids(system, ids, count);
+}
+
 tc_err shell_unplace(struct catalog *system, const struct shell_view *v,
                      const struct plan_action *a) {
-    const Tercet__Pb__TableDescriptor *old = v->descriptors[a->table_index];
     struct shell_table t;
     TC_TRY(shell_table_copy(v, a->table_index, &t));
+    uint64_t old_ids[1 + INDEX_DEFS_MAX] = {t.d.table_id};
     t.d.table_id = 0;
     t.d.n_group_ids = 0;
-    for (size_t i = 0; i < t.d.n_indexes; i++)
+    for (size_t i = 0; i < t.d.n_indexes; i++) {
+        old_ids[1 + i] = t.indexes[i].table_id;
         unplace_index(&t.indexes[i]);
-    TC_TRY(shell_table_write(system, &t));
-    TC_TRY(forget_partitions(system, v, old->table_id, /* node_silent= */ true));
-    for (size_t i = 0; i < old->n_indexes; i++)
-        TC_TRY(forget_partitions(system, v, old->indexes[i]->table_id, /* node_silent= */ true));
-    return TC_OK;
+    }
+    return replace_ids(system, v, &t, old_ids, 1 + t.d.n_indexes);
 }
 
 /* A backfill belongs to the index's table id, so the new placement starts it from the beginning. */
@@ -217,9 +244,8 @@ tc_err shell_unplace_index(struct catalog *system, const struct shell_view *v,
                            const struct plan_action *a) {
     struct shell_table t;
     TC_TRY(shell_table_copy(v, a->table_index, &t));
-    uint64_t old_id = t.indexes[a->index_index].table_id;
+    const uint64_t old_id = t.indexes[a->index_index].table_id;
     t.d.schema_version += t.indexes[a->index_index].backfilling != 0;
     unplace_index(&t.indexes[a->index_index]);
-    TC_TRY(shell_table_write(system, &t));
-    return forget_partitions(system, v, old_id, /* node_silent= */ true);
+    return replace_ids(system, v, &t, &old_id, 1);
 }

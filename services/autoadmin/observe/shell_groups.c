@@ -70,7 +70,7 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .group_id = p->group_id,
         .table_id = p->table_id,
         .epoch = p->epoch,
-        .replica_id = r->replica_id,
+        .only_member = p->n_members == 1 && p->members[0]->replica_id == r->replica_id,
         .start = proto_slice(p->start),
         .parent_group_id = r->parent_group_id,
         .right_group_id = r->right_group_id,
@@ -96,13 +96,6 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
         .split_key = splits ? proto_slice(r->split_key) : TC_SLICE_EMPTY};
 }
 
-static void copy_member_ids(const Tercet__Pb__Partition *p, struct plan_replica *out) {
-    if (p->n_members > PLAN_REPLICAS_PER_GROUP)
-        return;
-    for (size_t i = 0; i < p->n_members; i++)
-        out->member_ids[i] = p->members[i]->replica_id;
-}
-
 static void add_replicas(struct shell_view *v, const struct reports *all,
                          const struct shell_limits *limits) {
     struct plan_replica *replicas = shell_view_alloc(v, all->count, sizeof *replicas);
@@ -110,7 +103,6 @@ static void add_replicas(struct shell_view *v, const struct reports *all,
     for (size_t i = 0; i < all->count; i++) {
         v->infos[i] = all->at[i].info;
         replicas[i] = replica_of(all->at[i].node, v->infos[i], limits);
-        copy_member_ids(v->infos[i]->partition, &replicas[i]);
         replicas[i].provisioned = model_provisioned(v->model, replicas[i].table_id);
         replicas[i].partial = !has_mark(v, v->infos[i], MODEL_WHOLE);
     }

@@ -41,11 +41,8 @@ static void setup(enum plan_status status) {
         const struct tc_slice name = record.nodes[i] = record.stores[i] = tc_slice_str(names[i]);
         record.replica_ids[i] = i + 1;
         nodes[i] = (struct plan_node){.name = name, .zone = name, .store = name, .alive = true};
-        replicas[i] = (struct plan_replica){.node_index = i,
-                                            .replica_id = i + 1,
-                                            .group_id = GROUP,
-                                            .table_id = 100,
-                                            .leader = i == 0};
+        replicas[i] = (struct plan_replica){
+            .node_index = i, .group_id = GROUP, .table_id = 100, .leader = i == 0};
         group.members[i] =
             (struct plan_member){.replica_id = i + 1, .node = name, .node_index = i, .zone = name};
     }
@@ -126,7 +123,7 @@ static void deletion_waits_for_the_end_of_the_shards(void **state) {
     replicas[0].unarchived = true;
     expect_plan(0, PLAN_DELETE_REPLICA);
     replicas[0].unarchived = false;
-    expect_plan(3, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
 }
 
 static void a_table_that_waits_for_the_archive_frees_its_name(void **state) {
@@ -162,7 +159,7 @@ static void a_retired_parent_only_needs_to_be_archived(void **state) {
     group.retired = group.capturing = replicas[0].unarchived = true;
     expect_plan(0, PLAN_DELETE_REPLICA);
     replicas[0].unarchived = false;
-    expect_plan(3, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
 }
 
 static void deletion_waits_only_for_a_possible_leader(void **state) {
@@ -171,11 +168,37 @@ static void deletion_waits_only_for_a_possible_leader(void **state) {
     lose_leader(2);
     expect_plan(0, PLAN_DELETE_REPLICA);
     lose_leader(1); /* the others were never created */
-    expect_plan(1, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
+    replicas[0].only_member = true;
+    expect_plan(0, PLAN_MARK_ARCHIVED);
+    replicas[0].only_member = false;
     nodes[1].alive = nodes[2].alive = false;
-    expect_plan(0, PLAN_DELETE_REPLICA);
+    expect_plan(0, PLAN_MARK_ARCHIVED);
     nodes[1].draining = nodes[2].draining = true;
-    expect_plan(1, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
+}
+
+static void deletion_waits_for_a_group_that_no_node_reports(void **state) {
+    (void)state;
+    setup(PLAN_DELETING);
+    lose_leader(0);
+    nodes[0].alive = nodes[1].alive = false;
+    expect_plan(0, PLAN_MARK_ARCHIVED);
+    nodes[1].alive = true;
+    expect_plan(1, PLAN_MARK_ARCHIVED);
+    record.replica_ids[1] = record.replica_ids[2] = 0; /* it was recovered */
+    expect_plan(0, PLAN_MARK_ARCHIVED);
+}
+
+/* The two replicas may be a learner and a member that was unreachable during the deletion. */
+static void leftovers_of_a_deletion_are_not_waited_for(void **state) {
+    struct plan_close after_restart = {0};
+    (void)state;
+    setup(PLAN_DELETING);
+    table.archived = table.restorable = s.backup_pending = true;
+    lose_leader(2);
+    assert_int_equal(plan_close_step(&after_restart, &s, &table, 0), 0);
+    expect_plan(2, PLAN_DELETE_REPLICA);
     lose_leader(0);
     expect_plan(1, PLAN_DROP_TABLE);
 }
@@ -238,7 +261,17 @@ static void a_pending_backup_gets_the_final_schema_however_late(void **state) {
     s.backup_pending = true;
     expect_plan(1, PLAN_SET_SCHEMA);
     group.schema_version++;
-    expect_plan(3, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
+}
+
+static void closing_waits_for_the_only_member(void **state) {
+    (void)state;
+    begin_deletion();
+    lose_leader(1);
+    replicas[0].only_member = true;
+    assert_true(close_at(0) == 0 && table.closing);
+    replicas[0].only_member = false;
+    assert_true(close_at(0) == 0 && !table.closing);
 }
 
 static void deletion_waits_for_the_children_of_a_split(void **state) {
@@ -281,9 +314,12 @@ int main(void) {
         cmocka_unit_test(an_open_group_without_a_quorum_holds_the_name),
         cmocka_unit_test(a_retired_parent_only_needs_to_be_archived),
         cmocka_unit_test(deletion_waits_only_for_a_possible_leader),
+        cmocka_unit_test(deletion_waits_for_a_group_that_no_node_reports),
+        cmocka_unit_test(leftovers_of_a_deletion_are_not_waited_for),
         cmocka_unit_test(deletion_waits_for_transactions_and_says_so),
         cmocka_unit_test(a_group_that_elects_no_leader_is_given_up),
         cmocka_unit_test(a_pending_backup_gets_the_final_schema_however_late),
+        cmocka_unit_test(closing_waits_for_the_only_member),
         cmocka_unit_test(deletion_waits_for_the_children_of_a_split),
         cmocka_unit_test(an_undone_deletion_replaces_the_final_schema),
     };

@@ -140,6 +140,40 @@ static void a_replica_that_is_being_created_keeps_the_dropped_id(void **state) {
     assert_true(plans(&s, PLAN_FORGET_DROPPED));
 }
 
+/* Placing a table again records its old ID as dropped, and then writes the table's record. */
+static void an_interrupted_placement_leaves_nothing_behind(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    const uint64_t old_id = table.table_id;
+    s.dropped_ids = &old_id;
+    s.dropped_count = 1;
+    assert_true(plans(&s, PLAN_UNPLACE) && out.count == 1);
+    table.status = PLAN_ACTIVE; /* the second write has failed, and the stores have returned */
+    assert_true(plans(&s, PLAN_FORGET_DROPPED) && out.count == 1);
+    s.table_count = 0;
+    assert_true(plans(&s, PLAN_FORGET_GROUPS) && plans(&s, PLAN_DELETE_REPLICA));
+    s.replica_count = 0;
+    assert_true(plans(&s, PLAN_FORGET_GROUPS) && out.count == 1);
+    s.partition_count = 0;
+    assert_true(plans(&s, PLAN_FORGET_DROPPED));
+}
+
+static void a_dropped_id_spares_the_index_that_has_it(void **state) {
+    (void)state;
+    struct plan_snapshot s = two_disks_lost();
+    struct plan_index index = {.global = true, .status = PLAN_CREATING, .table_id = table.table_id};
+    table = (struct plan_table){.table_id = 150,
+                                .status = PLAN_ACTIVE,
+                                .partial = true,
+                                .indexes = &index,
+                                .index_count = 1};
+    s.dropped_ids = &index.table_id;
+    s.dropped_count = 1;
+    assert_true(!plans(&s, PLAN_FORGET_DROPPED) && out.count == 0);
+    index.status = PLAN_ACTIVE;
+    assert_true(plans(&s, PLAN_FORGET_DROPPED) && out.count == 1);
+}
+
 static void a_started_group_gets_no_replica_with_an_old_id(void **state) {
     (void)state;
     struct plan_snapshot s = two_disks_lost();
@@ -207,6 +241,8 @@ int main(void) {
         cmocka_unit_test(items_are_never_discarded),
         cmocka_unit_test(an_index_on_lost_stores_is_placed_again),
         cmocka_unit_test(deletion_does_not_wait_for_lost_stores),
+        cmocka_unit_test(an_interrupted_placement_leaves_nothing_behind),
+        cmocka_unit_test(a_dropped_id_spares_the_index_that_has_it),
         cmocka_unit_test(a_started_group_gets_no_replica_with_an_old_id),
         cmocka_unit_test(the_catalog_can_show_that_a_group_has_started),
         cmocka_unit_test(a_replica_that_is_being_created_keeps_the_dropped_id),

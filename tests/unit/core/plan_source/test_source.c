@@ -99,6 +99,11 @@ static void groups_are_healed_during_a_long_load(void **state) {
     assert_true(plan_is_unsettled(&s, &g));
 }
 
+static bool ends_wait(const struct plan_snapshot *s) {
+    plan_step(s, &out);
+    return out.count == 1 && out.actions[0].type == PLAN_MARK_ARCHIVED;
+}
+
 /* A table's last writes must be archived before its replicas are deleted. */
 static void restorable_table_is_deleted_after_archiving(void **state) {
     (void)state;
@@ -120,13 +125,10 @@ static void restorable_table_is_deleted_after_archiving(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     held[1].cannot_vote = true; /* an old copy of a disk has brought back a deleted replica */
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 2);
+    assert_true(ends_wait(&s));
     held[1].cannot_vote = false;
-    s.replica_count = 1; /* a single replica is being deleted or can never lead */
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 1);
-    assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
+    s.replica_count = 1; /* a single replica can never lead */
+    assert_true(ends_wait(&s));
     s.replica_count = 2;
     held[0].leader = true;
     held[0].unarchived = false;
@@ -134,8 +136,7 @@ static void restorable_table_is_deleted_after_archiving(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     held[0].has_gap = false;
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 2);
+    assert_true(ends_wait(&s));
     t.restorable = false;
     held[0].unarchived = true;
     plan_step(&s, &out);
@@ -144,8 +145,7 @@ static void restorable_table_is_deleted_after_archiving(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     held[0].unarchived = false;
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 2);
+    assert_true(ends_wait(&s));
 }
 
 static void a_child_that_is_not_recorded_yet_is_awaited_too(void **state) {
@@ -165,8 +165,7 @@ static void a_child_that_is_not_recorded_yet_is_awaited_too(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     held[1].unarchived = false;
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 2);
+    assert_true(ends_wait(&s));
 }
 
 static void a_majority_that_is_down_is_awaited(void **state) {

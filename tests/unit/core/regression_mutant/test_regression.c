@@ -3,7 +3,6 @@
 #include "replica.h"
 
 #include "core/heal/heal.h"
-#include "core/plan/plan.h"
 #include "core/support/support.h"
 #include "core/txn/coordinator.h"
 
@@ -120,70 +119,6 @@ static bool replica_that_was_never_created_is_replaced(void) {
     return action.type == HEAL_LEARN && action.replica_id == 3 && action.store == 2;
 }
 
-/* ---- deleting a table */
-
-/* Return true if the planner deletes these replicas of a leaderless group, although the table must
- * be archived first. The group's record lists the members 1, 2 and 3 at epoch 5. Member 1
- * was on the store "old", and its node now has `store`. */
-static bool are_deleted(const char *store, struct plan_replica first, struct plan_replica second) {
-    static struct plan_out out;
-    const uint64_t group_id = 101;
-    const struct plan_node nodes[] = {
-        {.alive = true},
-        {.alive = true},
-        {.alive = true, .name = TC_SLICE_LIT("a"), .store = tc_slice_str(store)}};
-    const struct plan_table table = {.table_id = 100,
-                                     .status = PLAN_DELETING,
-                                     .restorable = true,
-                                     .group_ids = &group_id,
-                                     .group_id_count = 1};
-    const struct plan_partition record = {.group_id = group_id,
-                                          .table_id = table.table_id,
-                                          .epoch = 5,
-                                          .nodes = {TC_SLICE_LIT("a")},
-                                          .stores = {TC_SLICE_LIT("old")},
-                                          .replica_ids = {1, 2, 3}};
-    struct plan_replica replicas[] = {first, second};
-    for (uint32_t i = 0; i < 2; i++) {
-        replicas[i].node_index = i;
-        replicas[i].group_id = group_id;
-        replicas[i].table_id = table.table_id;
-    }
-    const struct plan_snapshot s = {.nodes = nodes,
-                                    .node_count = 3,
-                                    .next_id = 102,
-                                    .tables_read = true,
-                                    .tables = &table,
-                                    .table_count = 1,
-                                    .partitions = &record,
-                                    .partition_count = 1,
-                                    .replicas = replicas,
-                                    .replica_count = 2};
-    plan_step(&s, &out);
-    return out.count == 2 && out.actions[0].type == PLAN_DELETE_REPLICA;
-}
-
-/* Member 3 was unreachable when the other two were deleted, and their leader had just begun to
- * replace it with replica 4. */
-static bool leftovers_of_a_deletion_are_deleted(void) {
-    const struct plan_replica third = {.replica_id = 3, .epoch = 5, .member_ids = {1, 2, 3}};
-    const struct plan_replica learner = {.replica_id = 4, .epoch = 6, .member_ids = {1, 2, 3}};
-    const struct plan_replica joining = {.replica_id = 4, .epoch = 7};
-    const struct plan_replica joined = {.replica_id = 4, .epoch = 8, .member_ids = {1, 2, 4}};
-    const struct plan_replica lagging = {.replica_id = 2, .epoch = 4, .member_ids = {1, 2, 9}};
-    const struct plan_replica replaced = {.replica_id = 9, .epoch = 4, .member_ids = {1, 2, 9}};
-    const struct plan_replica recovered = {.replica_id = 3, .epoch = 9, .member_ids = {3}};
-
-    /* These pairs can still elect a leader, which will archive the last writes. */
-    assert_false(are_deleted("old", third, lagging));
-    assert_false(are_deleted("old", joined, lagging));
-    assert_false(are_deleted("new", lagging, joining)); /* the promotion may be in their logs */
-    assert_false(are_deleted("old", recovered, replaced));
-
-    return are_deleted("old", third, learner) && are_deleted("old", third, joining) &&
-           are_deleted("old", third, joined) && are_deleted("old", lagging, replaced);
-}
-
 /* ---- transactions */
 
 static enum txn_effect_type deliver_event(struct txn_coordinator *c, uint64_t now_ms,
@@ -219,7 +154,6 @@ int main(void) {
         MUTANT_RULE("transfer-without-probe", leader_serves_until_its_successor_responds),
         MUTANT_RULE("woken-follower-denies-leader", woken_follower_still_reports_its_leader),
         MUTANT_RULE("missing-replica-not-replaced", replica_that_was_never_created_is_replaced),
-        MUTANT_RULE("learner-counts-as-voter", leftovers_of_a_deletion_are_deleted),
         MUTANT_RULE("expired-request-gets-new-token", old_fenced_request_is_not_retried),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
