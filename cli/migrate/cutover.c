@@ -320,7 +320,7 @@ static bool watch_old_side(struct run *r) {
     run_say(r, "Watching %s for stray writes, for %llu s.", side_url(r->sides[MIGRATE_SOURCE]),
             (unsigned long long)r->options->watch_s);
     bool ok = run_start(r, (struct migrate_config){.watches = true}, /* has_patience= */ true);
-    while (ok && run_now_ms(r) - r->status.lag_ms < until_ms)
+    while (ok && r->status.covered_ms < until_ms)
         ok = run_step(r);
     const uint64_t *findings = r->status.findings;
     ok = run_stop(r) && ok && findings[MIGRATE_GAP] == 0;

@@ -221,6 +221,7 @@ struct migrate_status migrate_status(struct migrate *m, uint64_t now_ms) {
         .synchronized = m->synchronized,
         .read_units = m->capacity.used_mu / MIGRATE_UNIT_MU,
         .changed_ms = m->changed_ms,
+        .covered_ms = m->now_ms,
         .is_located = true,
         .is_verified = true,
         .is_drained = m->is_drained,
@@ -229,6 +230,7 @@ struct migrate_status migrate_status(struct migrate *m, uint64_t now_ms) {
     memcpy(s.findings, m->findings, sizeof s.findings);
     for (const struct table *t = m->tables; t < m->tables + m->table_count; t++) {
         s.is_verified &= migrate_table_is_verified(t->saved);
+        s.covered_ms = min_u64(s.covered_ms, t->stream.covered_ms);
         s.is_located &= !reads_streams(m) || t->stream.is_located;
     }
     return s;

@@ -87,6 +87,7 @@ struct migrate_status {
     uint64_t findings[MIGRATE_FINDING_KINDS]; /* in this run */
     uint64_t read_units;                      /* consumed on the source in this run */
     uint64_t changed_ms; /* when the last record of an application's write was read; 0: never */
+    uint64_t covered_ms; /* older records have been read, even in shards that were unknown then */
     bool is_located;     /* every shard has been read in this run, so a gap would be known */
     bool is_verified;    /* every table is */
     bool is_drained;     /* see migrate_drain */

@@ -237,6 +237,7 @@ struct shard {
     bool is_missing; /* a request did not find it, when it was no longer listed as open */
     uint64_t read_until_ms;
     uint64_t ended_ms;     /* not 0 from its end until its children are known */
+    uint64_t open_ms;      /* when a listing last showed it open after a read, or its parent */
     uint64_t listing;      /* the last one that had it */
     uint64_t open_listing; /* the last one in which it was open */
 };
@@ -253,12 +254,12 @@ struct stream {
     uint64_t began_ms;                           /* of the present listing; 0: none has begun */
     uint64_t listed_ms;                          /* when the last complete one began */
     uint64_t ended_ms;                           /* when a shard last ended, at the latest */
-    uint64_t covered_ms; /* as read_until_ms, but no unlisted or unread shard began earlier */
-    bool was_disabled;   /* on every page of the present listing */
-    bool had_ended;      /* every shard had, when the present listing began */
-    bool is_closed;      /* the stream is disabled, and all of it has been read */
-    bool has_news;       /* read_until_ms must be computed again */
-    bool is_located;     /* no record that is written from now on can be missed unnoticed */
+    uint64_t covered_ms;                         /* see migrate_status */
+    bool was_disabled;                           /* on every page of the present listing */
+    bool had_ended;  /* every shard had, when the present listing began */
+    bool is_closed;  /* the stream is disabled, and all of it has been read */
+    bool has_news;   /* read_until_ms must be computed again */
+    bool is_located; /* no record that is written from now on can be missed unnoticed */
 };
 
 void migrate__stream_open(struct migrate *m, struct table *t);

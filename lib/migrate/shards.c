@@ -8,6 +8,7 @@
 
 enum {
     LISTING_MS = 10000,
+    AWAITED_LISTING_MS = 1000, /* while something waits for covered_ms */
     URGENT_LISTING_MS = 200,
     /* Children can be listed late. One parent of a merge never has any. */
     CHILDREN_MS_MAX = 3000,
@@ -148,10 +149,12 @@ static void adopt_new_shards(struct migrate *m, struct table *t) {
             add_shard(m, t, &st->found[i]);
     for (size_t i = 0; i < st->found_count; i++) {
         struct shard *parent = find_shard(t, st->found[i].parent);
-        if (parent)
+        if (parent) {
             parent->has_child = true;
-        else if (st->found[i].parent[0] && !TC_MUTANT("migrate-unseen-shard-overlooked"))
+            find_shard(t, st->found[i].id)->open_ms = parent->open_ms;
+        } else if (st->found[i].parent[0] && !TC_MUTANT("migrate-unseen-shard-overlooked")) {
             migrate__note_gap(m, t, "a shard was trimmed before it was read");
+        }
     }
     forget_found_shards(st);
 }
@@ -212,6 +215,8 @@ static void take_listing(struct table *t, const struct trigger_listing *page) {
         if (known) {
             known->listing = st->listings + 1;
             known->open_listing = page->shards[i].last.text[0] ? 0 : known->listing;
+            if (known->open_listing && known->has_read)
+                known->open_ms = st->began_ms;
         } else {
             TC_GROW(st->found, st->found_count);
             st->found[st->found_count++] = page->shards[i];
@@ -274,11 +279,23 @@ static void survey_shards(struct table *t) {
     if (until_ms == UINT64_MAX)
         until_ms = st->listed_ms;
     t->saved->read_until_ms = max_u64(until_ms, t->saved->since_ms);
-    /* A shard can have closed long before its end is read, so only a listing rules out children. */
-    if (st->is_located || TC_MUTANT("migrate-unread-child-overlooked"))
-        st->covered_ms = TC_MUTANT("migrate-unlisted-child-overlooked")
-                             ? until_ms
-                             : min_u64(until_ms, st->listed_ms);
+}
+
+/* A shard can have closed long before its end is read, so only a listing that shows it as open
+ * rules out children. */
+static void advance_coverage(struct table *t) {
+    struct stream *st = &t->stream;
+    uint64_t until_ms = st->listed_ms;
+    for (size_t i = 0; i < t->saved->shard_count; i++) {
+        const struct shard *s = st->shards[i];
+        const bool has_more = s->saved->is_finished
+                                  ? s->ended_ms > 0 && !TC_MUTANT("migrate-late-child-overlooked")
+                                  : s->has_read || !TC_MUTANT("migrate-unread-child-overlooked");
+        const uint64_t open_ms = TC_MUTANT("migrate-closed-shard-is-open") ? until_ms : s->open_ms;
+        if (has_more)
+            until_ms = min_u64(until_ms, min_u64(s->read_until_ms, open_ms));
+    }
+    st->covered_ms = max_u64(st->covered_ms, until_ms);
 }
 
 void migrate__stream_plan(struct migrate *m, struct table *t) {
@@ -290,6 +307,10 @@ void migrate__stream_plan(struct migrate *m, struct table *t) {
     }
     if (t->stream.has_news && t->stream.listings > 0) {
         survey_shards(t);
+        advance_coverage(t);
         t->stream.is_located &= m->now_ms <= t->saved->read_until_ms + MIGRATE_BEHIND_MS_MAX;
     }
+    if ((m->config.watches || migrate__key_first(t, KEY_SETTLING)) &&
+        m->now_ms >= t->stream.listed_ms + AWAITED_LISTING_MS)
+        migrate__stream_list_soon(m, t);
 }

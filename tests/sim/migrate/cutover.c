@@ -63,8 +63,9 @@ static void watch_for_strays(struct world *w) {
         tables_store(w, &t->replicas[w->home], key, (struct item){.version = ++w->version}, false);
         t->notes[key].expected = 1u << MIGRATE_STRAY;
     }
-    for (const uint64_t end_ms = w->now_ms + 5000; w->now_ms < end_ms;)
-        (void)step(w);
+    const uint64_t until_ms = w->now_ms + DELAY_MS_MAX;
+    while (step(w) && w->command.status.covered_ms < until_ms)
+        require(w, w->now_ms < until_ms + MINUTE_MS, "the watch does not end");
     command_stop(w);
     check_end_findings(w);
     if (has_stray) /* the operator applies it to the new side */

@@ -61,8 +61,7 @@ static struct faults draw_mild_faults(struct world *w) {
     f.crash = f.stop = f.long_absence = f.early_trim = f.new_stream = f.invalid_item = 0;
     f.empty_page = f.throttled = 0;
     f.late_write /= 10;
-    f.listing_delay_ms = 0;
-    f.record_delay_ms = w->settings.settle_ms / 2;
+    f.listing_delay_ms = f.record_delay_ms = w->settings.settle_ms / 2;
     return f;
 }
 

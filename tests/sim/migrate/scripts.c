@@ -117,7 +117,8 @@ static void idle_rollover(struct world *w) {
     require(w, cut_over(w, MINUTE_MS), "the drain does not end");
 }
 
-/* A verification meets a change whose record is in a new shard, which cannot be listed or read. */
+/* A verification meets a change whose record is in a new shard. That shard is listed late,
+ * or requests to list or to read it fail. */
 static void unread_child(struct world *w) {
     struct replica *source = calm(w);
     copy_and_verify(w);
@@ -126,11 +127,15 @@ static void unread_child(struct world *w) {
     check_begin_findings(w);
     w->throttled_operation = "Scan";
     (void)follow_until(w, NULL, 1000);
+    const char *const obstacles[] = {NULL, "DescribeStream", "GetShardIterator"};
+    const char *obstacle = obstacles[w->seed % 3];
+    w->faults.listing_delay_ms = obstacle ? 0 : 2900;
     streams_roll_over(w, source);
     change(w, source);
-    w->throttled_operation = "GetRecords"; /* the parent's end is read after the doubt is raised */
-    (void)follow_until(w, NULL, 4000);
-    w->throttled_operation = w->seed % 2 ? "DescribeStream" : "GetShardIterator";
+    w->faults.listing_delay_ms = 0;
+    w->throttled_operation = "GetRecords"; /* the parent's end may be read after the doubt */
+    (void)follow_until(w, NULL, w->seed % 2 ? 4000 : 0);
+    w->throttled_operation = obstacle;
     (void)follow_until(w, NULL, MINUTE_MS);
     w->throttled_operation = NULL;
     require(w, follow_until(w, is_current, PROGRESS_MS), "the target does not become current");
