@@ -127,10 +127,12 @@ static bool is_zero_everywhere(const struct status *s, const char *metric) {
     return r.count > 0 && r.max == 0;
 }
 
-/* Return true if a daemon with this role is on a machine that only this process cannot reach. */
-static bool is_any_cut_off(const struct status *s, const char *role) {
+/* Return true if a daemon with this role runs, and may do its work, but does not respond here. One
+ * that rejects this process's credentials belongs to another cluster. */
+static bool may_work_unseen(const struct status *s, const char *role) {
     for (const struct status_daemon *d = s->daemons; d < s->daemons + s->daemon_count; d++)
-        if (status__has_role(d, role) && d->report == NULL && d->contact == STATUS_CUT_OFF)
+        if (status__has_role(d, role) && d->report == NULL && !status__is_lost(d) &&
+            d->err != TC_EAUTH)
             return true;
     return false;
 }
@@ -147,13 +149,13 @@ static void check_services(struct status *s) {
                    "docs/runbooks/job-stalled.md"};
     if (is_zero_everywhere(s, "tercet_router_serving"))
         status_add(s, true, &unserved, "%s",
-                   is_any_cut_off(s, "router")
+                   may_work_unseen(s, "router")
                        ? "no router that responds here reaches a storage leader"
                        : "no router reaches a storage leader, so nothing is served");
-    if (is_zero_everywhere(s, "tercet_autoadmin_holder") && !is_any_cut_off(s, "autoadmin"))
+    if (is_zero_everywhere(s, "tercet_autoadmin_holder") && !may_work_unseen(s, "autoadmin"))
         status_add(s, true, &no_admin, "no autoadmin is active, so lost replicas are not replaced");
     if (is_zero_everywhere(s, "tercet_scrubber_jobs_enabled") &&
-        status_count(s, "backup", NULL).ready == 0 && !is_any_cut_off(s, "backup"))
+        status_count(s, "backup", NULL).ready == 0 && !may_work_unseen(s, "backup"))
         status_add(s, true, &no_jobs, "no daemon runs backups, restores, exports and imports");
 }
 

@@ -214,6 +214,12 @@ static void an_autoadmin_of_another_cluster_is_not_the_active_one(void **state) 
     report("autoadmin-*", "tercet_autoadmin_holder 0");
     silence("autoadmin-c", STATUS_RUNNING);
     status_check(&status);
+    assert_null(strstr(status.diagnosis.effect_text, "cannot be created"));
+    for (size_t i = 0; i < status.daemon_count; i++)
+        if (status.daemons[i].report == NULL)
+            status.daemons[i].err = TC_EAUTH;
+    status.finding_count = 0;
+    status_check(&status);
     assert_matches(status.diagnosis.effect_text, "*tables cannot be created or deleted.");
 }
 
