@@ -18,7 +18,7 @@
  *   "node"       node name    NodeMark (system.proto): the operator's settings for the node
  *   "move"       group id     MoveOrder (system.proto)
  *   "reshape"    group id     ReshapeOrder (system.proto): a split or merge and its progress
- *   "dropped"    table id     empty; the table was dropped while a node was unreachable
+ *   "dropped"    table id     empty; its groups are removed, unless a table's record has the id
  *   "count"      table id     TableCount (system.proto): item count and size
  *   "directory"  "nodes"      the last published Directory (storage.proto); v is its version
  *   "level"      "formats"    empty; v is the highest format level that may be written

@@ -207,22 +207,18 @@ static void unplace_index(Tercet__Pb__IndexDescriptor *x) {
     x->backfilling = false;
 }
 
-static tc_err drop_ids(struct catalog *system, const uint64_t *ids, size_t count) {
-    for (size_t i = 0; i < count; i++)
-        if (ids[i] != 0)
-            TC_TRY(remember_dropped(system, ids[i]));
-    return TC_OK;
-}
-
 /* Write a table's record that no longer has these ids. They are recorded as dropped first, so that
  * their groups are removed even if this stops halfway. An older autoadmin would remove them even if
  * the table has become ACTIVE meanwhile, so they are then recorded last. */
 static tc_err replace_ids(struct catalog *system, const struct shell_view *v, struct shell_table *t,
                           const uint64_t *ids, size_t count) {
-    if (v->format_level >= FORMAT_LEVEL_EARLY_DROPS)
-        TC_TRY(drop_ids(system, ids, count));
+    for (size_t i = 0; i < count && v->format_level >= FORMAT_LEVEL_EARLY_DROPS; i++)
+        if (ids[i] != 0)
+            TC_TRY(remember_dropped(system, ids[i]));
     TC_TRY(shell_table_write(system, t));
-    return drop_ids(system, ids, count);
+    for (size_t i = 0; i < count; i++)
+        TC_TRY(forget_partitions(system, v, ids[i], /* node_silent= */ true));
+    return TC_OK;
 }
 
 tc_err shell_unplace(struct catalog *system, const struct shell_view *v,
