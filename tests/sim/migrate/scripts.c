@@ -134,7 +134,7 @@ static void unread_child(struct world *w) {
     change(w, source);
     w->faults.listing_delay_ms = 0;
     w->throttled_operation = "GetRecords"; /* the parent's end may be read after the doubt */
-    (void)follow_until(w, NULL, w->seed % 2 ? 4000 : 0);
+    (void)follow_until(w, NULL, below(&w->operator_prng, 3000));
     w->throttled_operation = obstacle;
     (void)follow_until(w, NULL, MINUTE_MS);
     w->throttled_operation = NULL;
