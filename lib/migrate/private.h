@@ -237,7 +237,7 @@ struct shard {
     bool is_missing; /* a request did not find it, when it was no longer listed as open */
     uint64_t read_until_ms;
     uint64_t ended_ms;     /* not 0 from its end until its children are known */
-    uint64_t open_ms;      /* when a listing last showed it open after a read, or its parent */
+    uint64_t open_ms;      /* no unknown child is older; a new shard inherits the value */
     uint64_t listing;      /* the last one that had it */
     uint64_t open_listing; /* the last one in which it was open */
 };

@@ -172,6 +172,17 @@ static bool release_ended_shards(struct table *t) {
     return is_waiting;
 }
 
+/* Some endpoints list an open shard with an ending sequence number. A child that is old enough
+ * would have been listed, however. */
+static void rule_out_old_children(struct table *t) {
+    const uint64_t until_ms = t->stream.began_ms - min_u64(t->stream.began_ms, CHILDREN_MS_MAX);
+    for (size_t i = 0; i < t->saved->shard_count; i++) {
+        struct shard *s = t->stream.shards[i];
+        if (s->has_read && !TC_MUTANT("migrate-ending-number-stops-watch"))
+            s->open_ms = max_u64(s->open_ms, until_ms);
+    }
+}
+
 /* Idle shards end too. A child that opened after the last write has no record. */
 bool migrate__stream_awaits_children(const struct migrate *m, const struct table *t) {
     const struct stream *st = &t->stream;
@@ -189,6 +200,7 @@ static void finish_listing(struct migrate *m, struct table *t) {
     st->is_closed = st->was_disabled && ((st->had_ended && st->found_count == 0) ||
                                          TC_MUTANT("migrate-closed-stream-not-read-to-end"));
     adopt_new_shards(m, t);
+    rule_out_old_children(t);
     st->listings++;
     st->repetitions = 0;
     st->listed_ms = st->began_ms;
@@ -281,8 +293,7 @@ static void survey_shards(struct table *t) {
     t->saved->read_until_ms = max_u64(until_ms, t->saved->since_ms);
 }
 
-/* A shard can have closed long before its end is read, so only a listing that shows it as open
- * rules out children. */
+/* A shard can have closed long before its end is read, so only a listing rules out children. */
 static void advance_coverage(struct table *t) {
     struct stream *st = &t->stream;
     uint64_t until_ms = st->listed_ms;

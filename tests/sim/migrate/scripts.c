@@ -121,6 +121,7 @@ static void idle_rollover(struct world *w) {
  * or requests to list or to read it fail. */
 static void unread_child(struct world *w) {
     struct replica *source = calm(w);
+    w->ends_open_shards = chance(&w->operator_prng, 300);
     copy_and_verify(w);
     command_stop(w);
     migrate_table_set_pass(&command_state(w)->tables[0], MIGRATE_VERIFY_SOURCE);

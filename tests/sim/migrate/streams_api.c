@@ -77,7 +77,7 @@ static void add_shard(const struct world *w, const struct shard *shard, struct t
     if (shard->parent)
         json_add_text(out, "ParentShardId", shard->parent->id);
     json_add_object(out, "SequenceNumberRange");
-    if (shard->closed_ms)
+    if (shard->closed_ms || w->ends_open_shards)
         add_sequence(w, out, "EndingSequenceNumber", shard->last_sequence);
     add_sequence(w, out, "StartingSequenceNumber", shard->first_sequence);
     json_close(out, "}");

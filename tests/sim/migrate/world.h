@@ -155,6 +155,7 @@ struct world {
     struct faults faults;
     bool shuffles_shards, has_short_sequences;
     bool rejects_empty_shards; /* their StartingSequenceNumber is not a valid position */
+    bool ends_open_shards;     /* they have an EndingSequenceNumber too, as in dynoxide */
     uint32_t rollover;
     uint64_t shard_life_ms;
     const char *throttled_operation; /* or NULL */
