@@ -121,7 +121,9 @@ static bool start(struct profile_process *p, struct tc_slice command, struct tc_
 void profile__stop(struct profile_process *p) {
     if (p->pid == 0)
         return;
-    kill(p->has_own_group ? -p->pid : p->pid, SIGKILL);
+    kill(p->pid, SIGKILL); /* under an emulator, it may not have entered its group yet */
+    if (p->has_own_group)
+        kill(-p->pid, SIGKILL);
     while (waitpid(p->pid, NULL, 0) < 0 && errno == EINTR)
         continue;
     release(p);
