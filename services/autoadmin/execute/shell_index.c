@@ -207,9 +207,9 @@ static void unplace_index(Tercet__Pb__IndexDescriptor *x) {
     x->backfilling = false;
 }
 
-/* Write a table's record that no longer has these ids. They are recorded as dropped first, so that
- * their groups are removed even if this stops halfway. An older autoadmin would remove them even if
- * the table has become ACTIVE meanwhile, so they are then recorded last. */
+/* Write a table's record without these ids. They are recorded as dropped first, so that their
+ * groups are removed even if this stops halfway. Below the format level they are recorded last,
+ * because an older autoadmin removes the groups of a dropped id even if the table is ACTIVE. */
 static tc_err replace_ids(struct catalog *system, const struct shell_view *v, struct shell_table *t,
                           const uint64_t *ids, size_t count) {
     for (size_t i = 0; i < count && v->format_level >= FORMAT_LEVEL_EARLY_DROPS; i++)
