@@ -24,6 +24,7 @@ enum {
     TEXT_BYTES_MAX = 32768,
     READS_MAX = 64, /* in one call, so that a process that never stops printing cannot block it */
     QUOTED_LINES_MAX = 3,
+    EXIT_NOT_FOUND = 127,
 };
 
 /* ---- starting and stopping */
@@ -90,6 +91,16 @@ static int spawn_with_pipes(struct profile_process *p, char *const *argv) {
     return error;
 }
 
+/* A first word with = is a variable that was meant for a shell, and its value may be a secret. */
+static void explain_start(const char *program, const char *cause, struct tc_buf *why) {
+    if (strchr(program, '='))
+        tc_buf_append_str(why, "no shell runs the command; put env before its variables");
+    else
+        tc_buf_printf(why, "cannot run %s: %s%s", program, cause,
+                      strpbrk(program, "~$") ? "; no shell expands it, so write the full path"
+                                             : "");
+}
+
 /* Messages name only the program, because an argument may be a secret. */
 static bool start_words(struct profile_process *p, char *words, size_t count, struct tc_buf *why) {
     char **argv = tc_calloc(count + 1, sizeof *argv);
@@ -100,11 +111,8 @@ static bool start_words(struct profile_process *p, char *words, size_t count, st
     free(argv);
     if (error == 0)
         (void)snprintf(p->program, sizeof p->program, "%s", words);
-    else if (strchr(words, '='))
-        tc_buf_append_str(why, "no shell runs the command; put env before its variables");
     else
-        tc_buf_printf(why, "cannot run %s: %s%s", words, strerrordesc_np(error),
-                      strpbrk(words, "~$") ? "; no shell expands it, so write the full path" : "");
+        explain_start(words, strerrordesc_np(error), why);
     return error == 0;
 }
 
@@ -229,6 +237,8 @@ tc_err profile__run(struct profile_process *p, const struct objstore_credentials
         tc_buf_printf(why, "%s did not finish in %d s", p->program, OBJSTORE_PROCESS_TIMEOUT_S);
     else if (WIFSIGNALED(status))
         tc_buf_printf(why, "%s was ended by signal %d", p->program, WTERMSIG(status));
+    else if (WEXITSTATUS(status) == EXIT_NOT_FOUND) /* under an emulator, also a failed start */
+        explain_start(p->program, "a program was not found (status 127)", why);
     else if (WEXITSTATUS(status) != 0)
         tc_buf_printf(why, "%s exited with status %d", p->program, WEXITSTATUS(status));
     else

@@ -314,6 +314,7 @@ static void test_failing_processes(void **state) {
     static const char *const CASES[][2] = {
         {"printf '1\\n2\\n\\n3\\nsign in' >&2; exit 7", "sh exited with status 7: 2: 3: sign in"},
         {"seq 9999 >&2; exit 1", "status 1: 9997: 9998: 9999"},
+        {"echo no vault >&2; exit 127", "run sh: a program was not found (status 127): no vault"},
         {"kill -9 $$", "sh was ended by signal 9"},
         {"echo Welcome '" OUTPUT("a", "") "'", "no valid JSON object"},
         {"echo '" OUTPUT("a", "") "' >&2", "(a line that may hold a key)"},
