@@ -2,6 +2,7 @@
 #include "bench.h"
 
 #include "base/alloc.h"
+#include "base/bytes.h"
 #include "cli/commands.h"
 #include "cli/transfer/endpoint.h"
 #include "cli/transfer/table_info.h"
@@ -95,7 +96,7 @@ static bool write_plot(const struct options *o, const struct bench_target *t,
 /* ---- the table */
 
 static bool is_active(const struct tc_buf *response) {
-    return response->len && memmem(response->data, response->len, "\"TableStatus\":\"ACTIVE\"", 22);
+    return tc_slice_contains(tc_buf_slice(response), TC_SLICE_LIT("\"TableStatus\":\"ACTIVE\""));
 }
 
 /* Create the table unless it exists, and wait until it is active. Sets *ret_new if it was
@@ -116,7 +117,7 @@ static bool ensure_table(const struct bench_target *t, bool *ret_new) {
                       "{\"AttributeName\":\"sk\",\"AttributeType\":\"N\"}]}");
     tc_err err = bench_call(t, "DescribeTable", tc_buf_slice(&name), &status, &response);
     *ret_new = err == TC_OK && status == 400 &&
-               memmem(response.data, response.len, "ResourceNotFound", 16) != NULL;
+               tc_slice_contains(tc_buf_slice(&response), TC_SLICE_LIT("ResourceNotFound"));
     if (*ret_new)
         err = bench_call(t, "CreateTable", tc_buf_slice(&body), &status, &response);
     while (err == TC_OK && status == 200 && !is_active(&response)) {

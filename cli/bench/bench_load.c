@@ -2,6 +2,7 @@
 #include "bench.h"
 
 #include "base/alloc.h"
+#include "base/bytes.h"
 #include "core/json/json.h"
 #include "env/posix/posix.h"
 #include "http/sigv4/sigv4.h"
@@ -202,7 +203,7 @@ static void record_result(struct load *l, struct worker *c, const struct http_re
         l->second.latency[c->op][bucket_of(posix_mono_ns() - c->began_ns)]++;
         return;
     }
-    if (result->status == 400 && memmem(why, len, "Throughput", 10))
+    if (result->status == 400 && tc_slice_contains(tc_slice(why, len), TC_SLICE_LIT("Throughput")))
         l->second.throttled++;
     else
         l->second.failed++;

@@ -1,5 +1,6 @@
 #include "install_changes.h"
 
+#include "base/bytes.h"
 #include "cli/common/config_text.h"
 #include "cli/common/files.h"
 #include "daemon/config/extra_nodes.h"
@@ -12,7 +13,7 @@ static bool share_authority(const char *first, const char *second) {
     static const char begin[] = "-----BEGIN CERTIFICATE-----";
     for (const char *at = strstr(first, begin); at; at = strstr(at + 1, begin)) {
         const char *body = at + strlen(begin);
-        if (memmem(second, strlen(second), body, strcspn(body, "-")))
+        if (tc_slice_contains(tc_slice_str(second), tc_slice(body, strcspn(body, "-"))))
             return true;
     }
     return strcmp(first, second) == 0;

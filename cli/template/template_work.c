@@ -2,6 +2,7 @@
 #include "template_private.h"
 
 #include "base/account.h"
+#include "base/bytes.h"
 #include "cli/common/printable.h"
 #include "http/sigv4/sigv4.h"
 
@@ -51,16 +52,11 @@ static bool ask_for_account(const struct client_target *target, char *ret_id) {
                                                    .response_bytes_max = STS_BYTES_MAX,
                                                    .timeout_ms = STS_TIMEOUT_MS,
                                                    .uses_proxy = true}};
-    const uint8_t *mark = NULL;
+    struct tc_slice rest = TC_SLICE_EMPTY;
     if (client_connection_prepare_request(&c, signer, &request, (uint64_t)time(NULL)) == TC_OK &&
-        http_exchange_run(&c.http)->status == 200 && response.len > 0)
-        mark = memmem(response.data, response.len, MARK, sizeof MARK - 1);
-    struct tc_slice id = TC_SLICE_EMPTY;
-    if (mark) {
-        struct tc_slice rest = tc_slice_from(tc_buf_slice(&response),
-                                             (size_t)(mark - response.data) + sizeof MARK - 1);
-        id = tc_slice_cut(&rest, '<');
-    }
+        http_exchange_run(&c.http)->status == 200)
+        rest = tc_slice_after(tc_buf_slice(&response), TC_SLICE_LIT(MARK));
+    const struct tc_slice id = tc_slice_cut(&rest, '<');
     const bool is_known = tc_account_id_is_valid(id);
     if (is_known)
         (void)snprintf(ret_id, TC_ACCOUNT_ID_DIGITS + 1, "%.*s", TC_SLICE_ARGS(id));

@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "bucket_retry.h"
 #include "cli/commands.h"
 #include "endpoint.h"
@@ -92,7 +93,7 @@ struct leftovers {
 static void collect_leftover(void *user, const char *name, uint64_t bytes) {
     struct leftovers *l = user;
     (void)bytes;
-    if (!memmem(l->files.data, l->files.len, name, strlen(name)))
+    if (!tc_slice_contains(l->files, tc_slice_str(name)))
         tc_buf_append(&l->gone, name, strlen(name) + 1);
 }
 

@@ -1,5 +1,7 @@
 #include "upgrade.h"
 
+#include "base/bytes.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,10 +27,9 @@ static double value_of(const char *line, size_t len, const char *name, const cha
     size_t n = strlen(name);
     if (len <= n || memcmp(line, name, n) != 0 || (line[n] != ' ' && line[n] != '{'))
         return 0;
-    const char *space = memrchr(line, ' ', len), *found = NULL;
-    if (label)
-        found = memmem(line, len, label, strlen(label));
-    return space && (label == NULL || found) ? strtod(space, NULL) : 0;
+    const char *space = memrchr(line, ' ', len);
+    const bool matches = !label || tc_slice_contains(tc_slice(line, len), tc_slice_str(label));
+    return space && matches ? strtod(space, NULL) : 0;
 }
 
 bool upgrade_is_fully_replicated(const char *metrics) {

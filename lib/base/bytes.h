@@ -8,6 +8,19 @@ static inline bool tc_slice_has_byte(struct tc_slice s, int byte) {
     return s.len > 0 && memchr(s.data, byte, s.len) != NULL;
 }
 
+/* Return the offset of the first `part`, or s.len if there is none. An empty part is at 0. */
+size_t tc_slice_find(struct tc_slice s, struct tc_slice part);
+
+static inline bool tc_slice_contains(struct tc_slice s, struct tc_slice part) {
+    return part.len == 0 || tc_slice_find(s, part) < s.len;
+}
+
+/* Return the bytes after the first `part`, or an empty slice if there is none. */
+static inline struct tc_slice tc_slice_after(struct tc_slice s, struct tc_slice part) {
+    const size_t at = tc_slice_find(s, part);
+    return at < s.len ? tc_slice_from(s, at + part.len) : TC_SLICE_EMPTY;
+}
+
 /* Return whether every byte is between `min` and `max`, inclusive. */
 static inline bool tc_slice_has_only(struct tc_slice s, uint8_t min, uint8_t max) {
     for (size_t i = 0; i < s.len; i++)

@@ -2,6 +2,7 @@
 #include "objstore/profile_private.h"
 
 #include "base/alloc.h"
+#include "base/bytes.h"
 #include "base/minmax.h"
 #include "crypto/secret.h"
 #include "objstore/http_call.h"
@@ -166,7 +167,7 @@ static bool may_be_secret(const struct profile_process *p, const struct archive_
     static const char *const NAMES[] = {"SecretAccessKey", "SessionToken",  "SECRET_ACCESS_KEY",
                                         "SESSION_TOKEN",   "session_token", "secret_access_key"};
     for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++)
-        if (memmem(line.data, line.len, NAMES[i], strlen(NAMES[i])))
+        if (tc_slice_contains(line, tc_slice_str(NAMES[i])))
             return true;
     struct archive_key printed = {0};
     int64_t expiration_s = 0;

@@ -2,6 +2,7 @@
  * which are JSON. */
 #include "objstore/role.h"
 
+#include "base/bytes.h"
 #include "core/json/json_node.h"
 #include "objstore/http_call.h"
 #include "objstore/s3_xml.h"
@@ -117,7 +118,7 @@ const char *role__parse_process(struct tc_slice output, struct archive_key *ret_
 bool role__quotes(struct tc_slice text, struct tc_slice secret) {
     const size_t len = secret.len < TOKEN_EXCERPT_BYTES ? secret.len : TOKEN_EXCERPT_BYTES;
     for (size_t at = 0; len > 0 && at + len <= text.len; at++)
-        if (memmem(secret.data, secret.len, text.data + at, len))
+        if (tc_slice_contains(secret, tc_slice(text.data + at, len)))
             return true;
     return false;
 }

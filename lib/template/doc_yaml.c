@@ -3,6 +3,7 @@
 #include "template/doc.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/map.h"
 
 #include <yaml.h>
@@ -36,7 +37,7 @@ static const char *find_mistake(struct tc_slice line) {
     if (tc_slice_has_prefix(line, TC_SLICE_LIT("//")))
         return "neither YAML nor JSON has comments that begin with //; remove the line";
     if (tc_slice_has_prefix(line, TC_SLICE_LIT(NO_BREAK_SPACE)) ||
-        (line.len > 0 && memmem(line.data, line.len, ":" NO_BREAK_SPACE, 3)))
+        tc_slice_contains(line, TC_SLICE_LIT(":" NO_BREAK_SPACE)))
         return "the line has a no-break space (U+00A0); replace it with a space";
     return NULL;
 }

@@ -1,6 +1,7 @@
 #include "transfer/rows.h"
 
 #include "base/alloc.h"
+#include "base/bytes.h"
 #include "base/name_text.h"
 #include "core/item/item_fits.h"
 #include "core/key/key.h"
@@ -238,8 +239,7 @@ static tc_err reject_unexpected_ion(struct transfer_rows *r, struct transfer_row
 }
 
 static bool first_line_has(struct tc_slice head, const char *text) {
-    const struct tc_slice line = tc_slice_cut(&head, '\n');
-    return line.len > 0 && memmem(line.data, line.len, text, strlen(text)) != NULL;
+    return tc_slice_contains(tc_slice_cut(&head, '\n'), tc_slice_str(text));
 }
 
 /* A bracket before a capital letter starts a title, such as [Draft]. */

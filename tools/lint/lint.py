@@ -30,7 +30,7 @@ BANNED = {
 }
 # UBSan finds a null array only in the runs that have one, and protobuf-c accepts an illegal tag.
 # Tests may call these directly.
-BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search",
+BANNED_IN_PROGRAMS = {"qsort": "tc_sort", "bsearch": "tc_search", "memmem": "tc_slice_find",
                       "protobuf_c_message_unpack": "proto_unpack"}
 # The only directories that may include these libraries.
 WRAPPERS = {"grpc": ("lib/rpc", "tests/unit/rpc"), "curl": ("lib/http/client", "tests", "bench")}
@@ -108,7 +108,7 @@ def check_includes(path, raw):
 
 def check_bans(path, code):
     name = path.relative_to(ROOT).as_posix()
-    is_exempt = name.startswith(("tests/", "bench/", "lib/base/sort.c", "lib/proto/bytes.c"))
+    is_exempt = name.startswith(("tests/", "bench/", "lib/base/bytes.c", "lib/base/sort.c", "lib/proto/bytes.c"))
     banned = BANNED if is_exempt else BANNED | BANNED_IN_PROGRAMS
     for n, line in enumerate(code.split("\n"), 1):
         for m in re.finditer(r"(?<![\w.>])([a-z_]+)\s*\(", line):

@@ -1,6 +1,7 @@
 #include "cluster/status/samples.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -37,8 +38,7 @@ double samples_value(const char *text, const char *name) {
 }
 
 static bool contains(struct tc_slice labels, const char *part) {
-    return part[0] == '\0' ||
-           (labels.len > 0 && memmem(labels.data, labels.len, part, strlen(part)));
+    return tc_slice_contains(labels, tc_slice_str(part));
 }
 
 double samples_sum(const char *text, const char *name, const char *first, const char *second) {
@@ -51,10 +51,8 @@ double samples_sum(const char *text, const char *name, const char *first, const 
 /* Remove the first name="value" from `labels`. The value keeps its escape sequences. */
 static bool take_label(struct tc_slice *labels, struct tc_slice *ret_name,
                        struct tc_slice *ret_value) {
-    const uint8_t *equals = labels->len > 0 ? memmem(labels->data, labels->len, "=\"", 2) : NULL;
-    if (equals == NULL)
-        return false;
-    size_t name_len = (size_t)(equals - labels->data), start = name_len + 2, end = start;
+    size_t name_len = tc_slice_find(*labels, TC_SLICE_LIT("=\"")), start = name_len + 2,
+           end = start;
     while (end < labels->len && labels->data[end] != '"')
         end += labels->data[end] == '\\' ? 2 : 1;
     if (end >= labels->len)

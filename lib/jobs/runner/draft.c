@@ -1,5 +1,7 @@
 #include "jobs/runner/draft.h"
 
+#include "base/bytes.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -52,8 +54,8 @@ static void collect_obsolete(void *user, const char *name, uint64_t size_bytes) 
     if (strncmp(name, c->draft->dir, dir_len) != 0)
         return;
     const char *own = name + dir_len, *file = strrchr(name, '/') + 1;
-    bool unlisted = strncmp(own, DATA, strlen(DATA)) == 0 &&
-                    memmem(c->listed.data, c->listed.len, file, strlen(file)) == NULL;
+    bool unlisted =
+        strncmp(own, DATA, strlen(DATA)) == 0 && !tc_slice_contains(c->listed, tc_slice_str(file));
     if (unlisted || strncmp(own, DRAFT, strlen(DRAFT)) == 0)
         tc_buf_append(&c->names, name, strlen(name) + 1);
 }

@@ -3,6 +3,7 @@
 #include "transfer/format/csv_private.h"
 
 #include "base/ascii.h"
+#include "base/bytes.h"
 
 #include <ctype.h>
 
@@ -73,8 +74,7 @@ static bool has_parenthesized_type(const struct transfer_csv *c, struct tc_slice
         tc_buf_clear(&heading);
         tc_buf_append_slice(&heading, a->name);
         tc_buf_printf(&heading, " (%s)", item_type_name(a->type));
-        found = a->key != TRANSFER_KEY_NONE &&
-                memmem(line.data, line.len, heading.data, heading.len) != NULL;
+        found = a->key != TRANSFER_KEY_NONE && tc_slice_contains(line, tc_buf_slice(&heading));
     }
     tc_buf_deinit(&heading);
     return found;

@@ -1,6 +1,7 @@
 #include "transfer/format/text.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/utf8.h"
 #include "transfer/format/text_private.h"
 
@@ -286,8 +287,7 @@ static tc_err buffer_complete_line(struct transfer_text *t, size_t *ret_len, siz
 
 /* ISO-2022-JP uses only ASCII bytes, so it would pass as UTF-8. */
 static bool is_iso_2022_jp(struct tc_slice line) {
-    return line.len > 0 && memchr(line.data, '\33', line.len) &&
-           memmem(line.data, line.len, "\33$B", 3);
+    return tc_slice_has_byte(line, '\33') && tc_slice_contains(line, TC_SLICE_LIT("\33$B"));
 }
 
 /* A short line in another encoding can pass as UTF-8 or Windows-1252 by chance. So the first line

@@ -9,6 +9,7 @@
  */
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/map_free.h"
 #include "base/reader.h"
 #include "model_private.h"
@@ -194,7 +195,7 @@ bool model_places_on(const struct model *m, struct tc_slice store_uuid) {
     void *string;
     bool found = false;
     for (size_t at = 0; !found && tc_map_next(&m->members.by_bytes, &at, &packed, &string);) {
-        if (store_uuid.len > 0 && !memmem(packed.data, packed.len, store_uuid.data, store_uuid.len))
+        if (!tc_slice_contains(packed, store_uuid))
             continue;
         const Tercet__Pb__Member *member =
             proto_arena_unpack(&arena, &tercet__pb__member__descriptor, packed);

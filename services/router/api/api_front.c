@@ -1,6 +1,7 @@
 /* Dispatches HTTP requests: API calls, health checks, CORS preflights, and errors of the HTTP
  * server. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "router/api/api_private.h"
 
 static void send_response(struct api *a, struct http_request *r, unsigned status,
@@ -131,8 +132,7 @@ static bool is_query(const struct http_request *r) {
     if (!tc_slice_eq(r->head->method, TC_SLICE_LIT("POST")) ||
         !tc_ascii_eq(media_type(r->head), TC_SLICE_LIT("application/x-www-form-urlencoded")))
         return false;
-    const struct tc_slice action = TC_SLICE_LIT("Action=");
-    return r->body.len > 0 && memmem(r->body.data, r->body.len, action.data, action.len) != NULL;
+    return tc_slice_contains(r->body, TC_SLICE_LIT("Action="));
 }
 
 void api_handle(void *user, struct http_request *r) {

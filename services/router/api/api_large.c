@@ -1,5 +1,6 @@
 /* Passes requests that take long to hash, decode or send to the pool. */
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "daemon/compute/compute.h"
@@ -39,10 +40,7 @@ static bool is_large(const struct api_request *req) {
 
 /* Return the first string after `member`, or an empty slice. */
 static struct tc_slice string_after(struct tc_slice json, struct tc_slice member) {
-    const uint8_t *at = json.len ? memmem(json.data, json.len, member.data, member.len) : NULL;
-    if (at == NULL)
-        return TC_SLICE_EMPTY;
-    struct tc_slice rest = tc_slice_from(json, (size_t)(at - json.data) + member.len);
+    struct tc_slice rest = tc_slice_after(json, member);
     (void)tc_slice_cut(&rest, '"');
     return tc_slice_cut(&rest, '"');
 }

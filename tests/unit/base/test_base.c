@@ -208,6 +208,20 @@ static void sort_and_search_accept_a_null_array(void **state) {
     assert_null(tc_search(&key, values, 2, 1, by_value));
 }
 
+static void parts_are_found_in_slices_that_may_be_null(void **state) {
+    (void)state;
+    const struct tc_slice s = TC_SLICE_LIT("a=b=c"), equals = TC_SLICE_LIT("=");
+    assert_int_equal(tc_slice_find(s, equals), 1);
+    assert_int_equal(tc_slice_find(s, TC_SLICE_LIT("c=")), s.len);
+    assert_true(tc_slice_contains(s, TC_SLICE_LIT("c")) && tc_slice_contains(s, s));
+    assert_true(tc_slice_eq(tc_slice_after(s, equals), TC_SLICE_LIT("b=c")));
+    assert_int_equal(tc_slice_after(s, TC_SLICE_LIT("d")).len, 0);
+    assert_false(tc_slice_contains(TC_SLICE_EMPTY, equals));
+    assert_int_equal(tc_slice_after(TC_SLICE_EMPTY, equals).len, 0);
+    assert_true(tc_slice_contains(TC_SLICE_EMPTY, TC_SLICE_EMPTY));
+    assert_true(tc_slice_eq(tc_slice_after(s, TC_SLICE_EMPTY), s));
+}
+
 static void byte_strings_are_scanned_and_copied(void **state) {
     (void)state;
     struct tc_slice s = tc_slice_str("id=09");
@@ -251,6 +265,7 @@ int main(void) {
         cmocka_unit_test(names_in_messages_keep_nul),
         cmocka_unit_test(sort_and_search_accept_a_null_array),
         cmocka_unit_test(prng_stays_in_bounds),
+        cmocka_unit_test(parts_are_found_in_slices_that_may_be_null),
         cmocka_unit_test(byte_strings_are_scanned_and_copied),
         cmocka_unit_test(map_is_reusable_after_freeing_its_values),
     };

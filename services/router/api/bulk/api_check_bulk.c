@@ -10,11 +10,9 @@ enum {
 };
 
 struct tc_slice api_bulk_id(struct tc_slice arn) {
-    const struct tc_slice resource = TC_SLICE_LIT(API_BULK_RESOURCE);
     if (!tc_slice_has_prefix(arn, TC_SLICE_LIT("arn:")))
         return TC_SLICE_EMPTY;
-    const uint8_t *at = memmem(arn.data, arn.len, resource.data, resource.len);
-    return at ? tc_slice_from(arn, (size_t)(at - arn.data) + resource.len) : TC_SLICE_EMPTY;
+    return tc_slice_after(arn, TC_SLICE_LIT(API_BULK_RESOURCE));
 }
 
 bool api_check_bulk_only(struct api_decoder *d, const void *input) {
