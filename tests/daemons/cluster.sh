@@ -16,6 +16,8 @@ fail() {
 for options in ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS; do
   export "$options=${!options:-}:log_path=$dir/report"
 done
+# GCC's UBSan ignores log_path beside ASan, so it aborts, and ASan reports that like a failed assertion.
+UBSAN_OPTIONS+=:abort_on_error=1 ASAN_OPTIONS+=:handle_abort=1
 
 open() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 free() { # checks the clients' ports and both listeners of every daemon
