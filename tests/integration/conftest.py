@@ -21,6 +21,8 @@ sys.path.extend(sorted({str(p.parent) for p in pathlib.Path(__file__).resolve().
 
 BIN = pathlib.Path(os.environ["TERCET_BIN"])
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"
+# A test that replaces a program's environment must keep these, or a sanitizer's report is lost.
+SANITIZER_ENV = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 # The zone whose daemons are killed as soon as a cluster has started. Only zone c has no daemon of which there is just one.
 DOWN_ZONE = "c" if os.environ.get("TERCET_TEST_ZONE_DOWN") == "1" else None
 

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from conftest import BIN, make_table
+from conftest import BIN, SANITIZER_ENV, make_table
 from principals import allow, make_role, make_user
 
 TABLE = "explained"
@@ -27,7 +27,7 @@ def key(cluster):
 def explain(cluster, key):
     def run(status, *args, **env):
         done = subprocess.run([BIN / "tercet", "access", "explain", "--endpoint", cluster.endpoints[0], *args],
-                              env=env, capture_output=True, text=True, timeout=60)
+                              env=env | SANITIZER_ENV, capture_output=True, text=True, timeout=60)
         assert done.returncode == status, done.stdout + done.stderr
         return done.stderr if status == 2 else done.stdout
     return run

@@ -15,7 +15,7 @@ import botocore.exceptions
 import pytest
 
 import test_vector_search as vectors
-from conftest import BIN, count_rows, start
+from conftest import BIN, SANITIZER_ENV, count_rows, start
 from waiting import wait_for
 
 GUIDE = pathlib.Path(__file__).parents[3] / "docs/using/faults.md"
@@ -156,7 +156,7 @@ def test_the_guide(mode, tmp_path):
     def blocks(language):
         return re.findall(rf"^```{language}\n(.*?)^```", GUIDE.read_text(), re.M | re.S)
     script = "".join(blocks("sh")).replace("http://127.0.0.1:8000", mode.endpoints[0])
-    env = {"PATH": f"{BIN}:{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path)}
+    env = {"PATH": f"{BIN}:{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path), **SANITIZER_ENV}
     done = subprocess.run(["bash", "-euxc", script], cwd=tmp_path, env=env, capture_output=True, text=True, timeout=300, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert len(blocks("text")) == 2

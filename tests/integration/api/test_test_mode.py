@@ -16,7 +16,7 @@ import botocore.config
 import pytest
 from botocore.exceptions import ClientError
 
-from conftest import BIN, KEY, REGION, SECRET, http_get, start
+from conftest import BIN, KEY, REGION, SANITIZER_ENV, SECRET, http_get, start
 from test_vector_tables import point, vector, vector_index
 from waiting import wait_for
 
@@ -297,7 +297,7 @@ def test_deleted_tables_leave_few_files(db, mode):
 def test_the_guide(tmp_path):
     def blocks(language):
         return re.findall(rf"^```{language}\n(.*?)^```", GUIDE.read_text(), re.M | re.S)
-    env = {"PATH": f"{BIN}:{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path)}
+    env = {"PATH": f"{BIN}:{pathlib.Path(sys.executable).parent}:{os.environ['PATH']}", "HOME": str(tmp_path), **SANITIZER_ENV}
     done = subprocess.run(["bash", "-euxc", "".join(blocks("sh"))], cwd=tmp_path, env=env, capture_output=True, text=True, timeout=300, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert done.stdout + "\n" == "".join(blocks("text"))

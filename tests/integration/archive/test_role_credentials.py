@@ -14,7 +14,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from conftest import BIN, make_table, start, wait_for
+from conftest import BIN, SANITIZER_ENV, make_table, start, wait_for
 from key_service import KeyService
 from s3.mock_s3 import MockS3
 from test_archive import QUICK
@@ -140,7 +140,8 @@ def test_a_cluster_runs_on_a_role(role_cluster, provider, tmp_path):
     def copy(token):
         (tmp_path / "copy").mkdir(exist_ok=True)
         command = [BIN / "tercet", "archive", "copy", provider.s3.url, f"dir:{tmp_path}/copy", "--root-key", provider.kms.kms_url().partition("&")[0]]
-        return subprocess.run(command, env=provider.container | {"AWS_CONTAINER_AUTHORIZATION_TOKEN": token}, capture_output=True, text=True, timeout=120)
+        env = provider.container | SANITIZER_ENV | {"AWS_CONTAINER_AUTHORIZATION_TOKEN": token}
+        return subprocess.run(command, env=env, capture_output=True, text=True, timeout=120)
 
     denied = copy("wrong")
     assert denied.returncode != 0 and "cannot get container credentials: 127.0.0.1 returned status 403: unknown pod" in denied.stderr, denied.stderr

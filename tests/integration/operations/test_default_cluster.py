@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from conftest import BIN, Cluster, free_base, make_table
+from conftest import BIN, SANITIZER_ENV, Cluster, free_base, make_table
 
 CONFIG = "/etc/tercet/tercet.conf"
 UNSHARE = ["unshare", "--map-root-user", "--mount"]
@@ -24,7 +24,8 @@ class Machine:
 
     def tercet(self, command, **env):
         return subprocess.run([*UNSHARE, "sh", "-c", f"mount --bind {self.root}/etc /etc && exec {BIN}/tercet {command}"],
-                              env={"PATH": "/usr/bin:/bin", "HOME": str(self.root / "link"), **env}, capture_output=True, text=True, timeout=120)
+                              env={"PATH": "/usr/bin:/bin", "HOME": str(self.root / "link"), **SANITIZER_ENV, **env},
+                              capture_output=True, text=True, timeout=120)
 
     def tables(self, options="", **env):
         done = self.tercet(f"tables --json {options}", **env)
