@@ -15,7 +15,7 @@ import faults  # noqa: E402
 import measure  # noqa: E402
 import report  # noqa: E402
 import scenarios  # noqa: E402
-from check import history  # noqa: E402
+from check import history, replicas  # noqa: E402
 from clients import Load  # noqa: E402
 from cluster import OPTIONS, Cluster  # noqa: E402
 from regions import Regions  # noqa: E402
@@ -205,9 +205,17 @@ def keep_evidence(cluster, folder):
                 (folder / f"{d.node}.{page}").write_text(f"no answer: {e}\n")
 
 
+def sample_states(cluster, seconds=60):
+    until = time.monotonic() + seconds
+    while time.monotonic() < until:
+        yield {(d.node, r["gid"], r["rid"]): r["state"] for d, r in cluster.replicas()}
+        time.sleep(0.5)
+
+
 def states(cluster):
+    unhealthy = replicas.unhealthy(sample_states(cluster))
     silent = [f"{d.node} runs and does not answer /status" for d in cluster.of("storage") if cluster.status(d) is None]
-    return silent + [f"{d.node} says of group {r['gid']}: {r['state']}" for d, r in cluster.replicas() if r["state"] != "ok"]
+    return silent + [f"{node} says of group {gid}: {state}" for (node, gid, _), state in unhealthy.items()]
 
 
 def interrupted(*_):
