@@ -56,7 +56,7 @@ static bool ask_for_account(const struct client_target *target, char *ret_id) {
     if (client_connection_prepare_request(&c, signer, &request, (uint64_t)time(NULL)) == TC_OK &&
         http_exchange_run(&c.http)->status == 200)
         rest = tc_slice_after(tc_buf_slice(&response), TC_SLICE_LIT(MARK));
-    const struct tc_slice id = tc_slice_cut(&rest, '<');
+    const struct tc_slice id = rest.data ? tc_slice_cut(&rest, '<') : TC_SLICE_EMPTY;
     const bool is_known = tc_account_id_is_valid(id);
     if (is_known)
         (void)snprintf(ret_id, TC_ACCOUNT_ID_DIGITS + 1, "%.*s", TC_SLICE_ARGS(id));
