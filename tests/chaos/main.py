@@ -205,17 +205,20 @@ def keep_evidence(cluster, folder):
                 (folder / f"{d.node}.{page}").write_text(f"no answer: {e}\n")
 
 
+def replica_states(cluster, daemon):
+    listed = (cluster.status(daemon) or {}).get("replicas")
+    return None if listed is None else {(r["gid"], r["rid"]): r["state"] for r in listed}
+
+
 def sample_states(cluster, seconds=60):
     until = time.monotonic() + seconds
     while time.monotonic() < until:
-        yield {(d.node, r["gid"], r["rid"]): r["state"] for d, r in cluster.replicas()}
+        yield {d.node: replica_states(cluster, d) for d in cluster.of("storage")}
         time.sleep(0.5)
 
 
 def states(cluster):
-    unhealthy = replicas.unhealthy(sample_states(cluster))
-    silent = [f"{d.node} runs and does not answer /status" for d in cluster.of("storage") if cluster.status(d) is None]
-    return silent + [f"{node} says of group {gid}: {state}" for (node, gid, _), state in unhealthy.items()]
+    return replicas.problems(sample_states(cluster))
 
 
 def interrupted(*_):

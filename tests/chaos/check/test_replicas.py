@@ -5,22 +5,35 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from check.replicas import unhealthy  # noqa: E402
+from check.replicas import problems  # noqa: E402
 
-A, B = ("storage-a1", 101, 1), ("storage-b1", 101, 2)
+A, B = (101, 1), (102, 2)
+
+
+def of_one_node(*samples):
+    return problems({"a1": sample} for sample in samples)
 
 
 class Replicas(unittest.TestCase):
     def test_a_new_replica_becomes_ok_or_is_removed(self):
-        self.assertEqual(unhealthy([{A: "log"}, {A: "installing"}, {A: "ok", B: "log"}]), {})
-        self.assertEqual(unhealthy([{A: "building"}, {}]), {})
+        self.assertEqual(of_one_node({A: "log"}, {A: "installing"}, {A: "ok", B: "log"}), [])
+        self.assertEqual(of_one_node({A: "building"}, {}), [])
 
     def test_a_replica_that_stays_new_is_reported(self):
-        self.assertEqual(unhealthy([{A: "log", B: "ok"}] * 3), {A: "log"})
+        self.assertEqual(of_one_node(*[{A: "log", B: "ok"}] * 3), ["a1 says of group 101: log"])
 
     def test_damage_is_reported_even_if_it_heals(self):
-        self.assertEqual(unhealthy([{A: "bad page", B: "log"}, {A: "ok", B: "ok"}]), {A: "bad page"})
-        self.assertEqual(unhealthy([{A: "log"}, {A: "bad page"}, {A: "ok"}]), {A: "bad page"})
+        damaged = ["a1 says of group 101: bad page"]
+        self.assertEqual(of_one_node({A: "bad page", B: "log"}, {A: "ok", B: "ok"}), damaged)
+        self.assertEqual(of_one_node({A: "log"}, {A: "bad page"}, {A: "ok"}), damaged)
+        self.assertEqual(problems([{"b1": {B: "log"}, "a1": {A: "bad page"}}, {"b1": {B: "ok"}, "a1": {A: "ok"}}]), damaged)
+
+    def test_a_missed_response_does_not_count_as_a_removal(self):
+        for samples in ([None, {A: "log"}], [{A: "log"}, None, {A: "log"}]):
+            self.assertEqual(of_one_node(*samples), ["a1 runs and does not list its replicas in /status"])
+
+    def test_a_healthy_cluster_is_sampled_once(self):
+        self.assertEqual(of_one_node({A: "ok"}, None), [])
 
 
 if __name__ == "__main__":
