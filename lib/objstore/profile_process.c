@@ -25,7 +25,7 @@ enum {
     TEXT_BYTES_MAX = 32768,
     READS_MAX = 64, /* in one call, so that a process that never stops printing cannot block it */
     QUOTED_LINES_MAX = 3,
-    EXIT_NOT_FOUND = 127,
+    EXIT_NOT_FOUND = 127, /* under an emulator, also the result of a failed start */
 };
 
 /* ---- starting and stopping */
@@ -238,7 +238,7 @@ tc_err profile__run(struct profile_process *p, const struct objstore_credentials
         tc_buf_printf(why, "%s did not finish in %d s", p->program, OBJSTORE_PROCESS_TIMEOUT_S);
     else if (WIFSIGNALED(status))
         tc_buf_printf(why, "%s was ended by signal %d", p->program, WTERMSIG(status));
-    else if (WEXITSTATUS(status) == EXIT_NOT_FOUND) /* under an emulator, also a failed start */
+    else if (WEXITSTATUS(status) == EXIT_NOT_FOUND && access(p->program, X_OK) != 0)
         explain_start(p->program, "a program was not found (status 127)", why);
     else if (WEXITSTATUS(status) != 0)
         tc_buf_printf(why, "%s exited with status %d", p->program, WEXITSTATUS(status));

@@ -335,6 +335,7 @@ static void test_failing_processes(void **state) {
     static const char *const COMMANDS[][2] = {
         {"[default]\ncredential_process = ~/keys hush\n", "write the full path"},
         {"[default]\ncredential_process = PASSWORD=hush keys\n", "put env before"},
+        {"[default]\ncredential_process = /bin/sh -c 'exit 127'\n", "sh exited with status 127"},
         {"[default]\ncredential_process = keys 'hush\n", "closing quotation mark"},
     };
     for (size_t i = 0; i < sizeof COMMANDS / sizeof *COMMANDS; i++) {
