@@ -20,6 +20,8 @@ struct owner {
 struct pool_thread {
     struct compute_pool *pool;
     unsigned index;
+    pthread_cond_t woken;
+    bool is_idle; /* guarded by the pool's lock */
 };
 
 struct compute_pool {
@@ -28,10 +30,10 @@ struct compute_pool {
     struct daemon_pool started;
 
     pthread_mutex_t lock; /* guards the fields below */
-    pthread_cond_t changed;
     struct turns turns;
     struct tc_map owners;
     size_t bytes;
+    unsigned first_choice; /* of wake_thread */
     bool is_stopped;
 };
 
@@ -46,6 +48,21 @@ static struct owner *owner_of(struct compute_pool *p, uint64_t id) {
     return o;
 }
 
+/* Take turns among as many threads as one owner may occupy, and use the others only if those are
+ * busy. A rotation through all threads would leave each mostly idle beside an owner's backlog. */
+static void wake_thread(struct compute_pool *p) {
+    const unsigned preferred = p->config.threads_per_owner;
+    p->first_choice = (p->first_choice + 1) % preferred;
+    for (unsigned i = 0; i < p->config.thread_count; i++) {
+        struct pool_thread *t = &p->threads[i < preferred ? (p->first_choice + i) % preferred : i];
+        if (t->is_idle) {
+            t->is_idle = false;
+            pthread_cond_signal(&t->woken);
+            return;
+        }
+    }
+}
+
 bool compute_pool_submit(struct compute_pool *p, struct compute_job *job) {
     if (p == NULL)
         return false;
@@ -55,7 +72,7 @@ bool compute_pool_submit(struct compute_pool *p, struct compute_job *job) {
     if (accepts) {
         struct owner *o = owner_of(p, job->owner);
         if (!o->account.is_held && tc_list_empty(&o->account.link))
-            pthread_cond_signal(&p->changed);
+            wake_thread(p);
         p->bytes += job->bytes;
         turns_push(&p->turns, &o->account, TURNS_NEW, &job->entry, now_ns);
     }
@@ -76,7 +93,7 @@ static void run_job(struct compute_pool *p, struct compute_job *job, unsigned th
     p->bytes -= job->bytes;
     o->account.is_held = ++o->running == p->config.threads_per_owner;
     if (has_startable_job(p))
-        pthread_cond_signal(&p->changed);
+        wake_thread(p);
     pthread_mutex_unlock(&p->lock);
 
     const uint64_t began_ns = daemon_now_ns();
@@ -96,18 +113,20 @@ static void run_job(struct compute_pool *p, struct compute_job *job, unsigned th
 }
 
 static void thread_main(void *arg) {
-    const struct pool_thread *t = arg;
+    struct pool_thread *t = arg;
     struct compute_pool *p = t->pool;
     daemon_sched_mark_bulk();
     pthread_mutex_lock(&p->lock);
     for (;;) {
+        while (t->is_idle && !p->is_stopped)
+            pthread_cond_wait(&t->woken, &p->lock);
         struct tc_list *queue = turns_next(&p->turns, daemon_now_ns());
         if (queue)
             run_job(p, TC_CONTAINER(turns_take(queue), struct compute_job, entry), t->index);
         else if (p->is_stopped)
             break; /* the jobs of a held owner are left to the threads that it occupies */
         else
-            pthread_cond_wait(&p->changed, &p->lock);
+            t->is_idle = true;
     }
     pthread_mutex_unlock(&p->lock);
 }
@@ -119,11 +138,13 @@ tc_err compute_pool_start(const struct compute_pool_config *config,
     p->config = *config;
     p->threads = tc_calloc(config->thread_count, sizeof *p->threads);
     pthread_mutex_init(&p->lock, NULL);
-    pthread_cond_init(&p->changed, NULL);
     turns_init(&p->turns);
     daemon_pool_init_loop(&p->started, "compute", thread_main);
     for (unsigned i = 0; i < config->thread_count; i++) {
-        p->threads[i] = (struct pool_thread){.pool = p, .index = i};
+        p->threads[i] = (struct pool_thread){.pool = p, .index = i, .is_idle = true};
+        pthread_cond_init(&p->threads[i].woken, NULL);
+    }
+    for (unsigned i = 0; i < config->thread_count; i++) {
         if (daemon_pool_add_thread(&p->started, &p->threads[i]) != TC_OK) {
             compute_pool_free(p);
             return TC_ENOMEM;
@@ -138,7 +159,8 @@ void compute_pool_stop(struct compute_pool *p) {
         return;
     pthread_mutex_lock(&p->lock);
     p->is_stopped = true;
-    pthread_cond_broadcast(&p->changed);
+    for (unsigned i = 0; i < p->config.thread_count; i++)
+        pthread_cond_signal(&p->threads[i].woken);
     pthread_mutex_unlock(&p->lock);
     daemon_pool_stop(&p->started);
 }
@@ -150,7 +172,8 @@ void compute_pool_free(struct compute_pool *p) {
     TC_ASSERT(p->owners.count == 0);
     tc_map_deinit(&p->owners);
     pthread_mutex_destroy(&p->lock);
-    pthread_cond_destroy(&p->changed);
+    for (unsigned i = 0; i < p->config.thread_count; i++)
+        pthread_cond_destroy(&p->threads[i].woken);
     free(p->threads);
     free(p);
 }

@@ -3,7 +3,8 @@
  * Each job has an owner, which is usually a table. Waiting jobs start in the order of core/turns.
  * One owner occupies only some of the threads, so another's job usually starts at once, and the
  * kernel then alternates between them. A job therefore needs no code to pause, however large its
- * item is.
+ * item is. The busiest thread's load shows how close an owner is to its limit, as `tercet status`
+ * assumes.
  *
  * All functions are thread-safe. Jobs must not block.
  */

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stddef.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -16,12 +17,14 @@ enum {
     PER_OWNER = 2,
     BYTES_MAX = 100,
     JOBS = 2000,
+    SINGLE_JOBS = 200,
 };
 
 struct job {
     struct compute_job base;
     bool waits; /* for the gate */
     atomic_int runs;
+    unsigned thread_index;
 };
 
 static struct fixture {
@@ -38,6 +41,7 @@ static void run_job(struct compute_job *base, unsigned thread_index) {
     if (atomic_exchange(&f.is_busy[thread_index], true))
         f.shared_an_index = true;
     job->runs++;
+    job->thread_index = thread_index;
     sem_post(&f.started);
     if (job->waits)
         sem_wait(&f.gate);
@@ -56,9 +60,9 @@ static bool submit(uint64_t owner, size_t bytes, bool waits) {
     return is_accepted;
 }
 
-static void start_pool(void) {
+static void start_pool(unsigned threads_per_owner) {
     const struct compute_pool_config config = {.thread_count = THREADS,
-                                               .threads_per_owner = PER_OWNER,
+                                               .threads_per_owner = threads_per_owner,
                                                .bytes_max = BYTES_MAX,
                                                .job_begin = count_call,
                                                .job_end = count_call,
@@ -84,7 +88,7 @@ static void stop_and_check(void) {
 
 static void a_busy_owner_leaves_a_thread_and_its_queue_is_bounded(void **state) {
     (void)state;
-    start_pool();
+    start_pool(PER_OWNER);
     for (int i = 0; i < PER_OWNER; i++)
         assert_true(submit(1, 1, /* waits= */ true));
     for (int i = 0; i < PER_OWNER; i++)
@@ -103,7 +107,7 @@ static void a_busy_owner_leaves_a_thread_and_its_queue_is_bounded(void **state) 
 static void every_job_runs_once_across_idle_periods_and_a_stop(void **state) {
     (void)state;
     struct tc_prng prng = tc_prng(1);
-    start_pool();
+    start_pool(PER_OWNER);
     for (size_t seen = 0; f.count < JOBS - 1;) {
         assert_true(submit(tc_prng_below(&prng, 4), 0, /* waits= */ false));
         const bool drains = f.count < JOBS / 2 && tc_prng_chance(&prng, 1, 10);
@@ -113,10 +117,31 @@ static void every_job_runs_once_across_idle_periods_and_a_stop(void **state) {
     stop_and_check();
 }
 
+static void run_one_at_a_time(unsigned threads_per_owner, unsigned ret_jobs[THREADS]) {
+    start_pool(threads_per_owner);
+    for (size_t i = 0; i < SINGLE_JOBS; i++) {
+        assert_true(submit(1, 0, /* waits= */ false));
+        sem_wait(&f.started);
+        ret_jobs[f.jobs[i].thread_index]++;
+        usleep(200); /* so that the pool is usually idle at the next job */
+    }
+    stop_and_check();
+}
+
+static void an_owner_loads_exactly_as_many_threads_as_it_may_occupy(void **state) {
+    (void)state;
+    unsigned of_one[THREADS] = {0}, of_two[THREADS] = {0};
+    run_one_at_a_time(1, of_one);
+    assert_int_equal(of_one[0], SINGLE_JOBS);
+    run_one_at_a_time(2, of_two);
+    assert_true(of_two[0] > SINGLE_JOBS / 20 && of_two[1] > SINGLE_JOBS / 20);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_busy_owner_leaves_a_thread_and_its_queue_is_bounded),
         cmocka_unit_test(every_job_runs_once_across_idle_periods_and_a_stop),
+        cmocka_unit_test(an_owner_loads_exactly_as_many_threads_as_it_may_occupy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
