@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stddef.h>
-#include <unistd.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -17,7 +17,7 @@ enum {
     PER_OWNER = 2,
     BYTES_MAX = 100,
     JOBS = 2000,
-    SINGLE_JOBS = 200,
+    SINGLE_JOBS = 100,
 };
 
 struct job {
@@ -117,24 +117,25 @@ static void every_job_runs_once_across_idle_periods_and_a_stop(void **state) {
     stop_and_check();
 }
 
-static void run_one_at_a_time(unsigned threads_per_owner, unsigned ret_jobs[THREADS]) {
-    start_pool(threads_per_owner);
-    for (size_t i = 0; i < SINGLE_JOBS; i++) {
-        assert_true(submit(1, 0, /* waits= */ false));
-        sem_wait(&f.started);
-        ret_jobs[f.jobs[i].thread_index]++;
-        usleep(200); /* so that the pool is usually idle at the next job */
-    }
-    stop_and_check();
+/* The pause lets the pool become idle, unless the machine is busy. */
+static unsigned thread_of_next_job(void) {
+    assert_true(f.count < JOBS && submit(1, 0, /* waits= */ false));
+    sem_wait(&f.started);
+    nanosleep(&(struct timespec){.tv_nsec = (long)f.count * 10000}, NULL);
+    return f.jobs[f.count - 1].thread_index;
 }
 
 static void an_owner_loads_exactly_as_many_threads_as_it_may_occupy(void **state) {
     (void)state;
-    unsigned of_one[THREADS] = {0}, of_two[THREADS] = {0};
-    run_one_at_a_time(1, of_one);
-    assert_int_equal(of_one[0], SINGLE_JOBS);
-    run_one_at_a_time(2, of_two);
-    assert_true(of_two[0] > SINGLE_JOBS / 20 && of_two[1] > SINGLE_JOBS / 20);
+    start_pool(1);
+    for (int i = 0; i < SINGLE_JOBS; i++)
+        assert_int_equal(thread_of_next_job(), 0);
+    stop_and_check();
+
+    start_pool(2);
+    for (unsigned jobs[THREADS] = {0}; jobs[0] < SINGLE_JOBS || jobs[1] < SINGLE_JOBS;)
+        jobs[thread_of_next_job()]++;
+    stop_and_check();
 }
 
 int main(void) {
