@@ -53,8 +53,10 @@ class Cluster:
         return run(self.directory / "compose.sh", *self.profiles, *arguments, env=self.env)
 
     def down(self, *options):
+        self.check_down(attempt(self.directory / "compose.sh", *self.profiles, "down", *options, env=self.env))
+
+    def check_down(self, done):
         """Docker 20.10 can miscount a network's endpoints and then refuses to remove it (moby/moby issue 42119)."""
-        done = attempt(self.directory / "compose.sh", *self.profiles, "down", *options, env=self.env)
         assert done.returncode == 0 or "has active endpoints" in done.stderr, done.stderr
         assert self.containers() == []
 

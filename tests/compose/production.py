@@ -103,7 +103,7 @@ class Production(Cluster):
             run("docker", "rm", "-fv", *containers)
         if volumes := run("docker", "volume", "ls", "-q", label).split():
             run("docker", "volume", "rm", *volumes)
-        attempt("docker", "network", "rm", f"{self.project}_default")  # see Cluster.down
+        attempt("docker", "network", "rm", f"{self.project}_default")  # see Cluster.check_down
         if tags := run("docker", "images", "--format={{.Repository}}:{{.Tag}}", f"{self.project}*").split():
             run("docker", "rmi", "--no-prune", *tags)
 

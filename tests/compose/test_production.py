@@ -147,7 +147,9 @@ def test_restore_from_the_archive(site, load):
         site.down()
         site.refuses("docker/cluster.sh restore", "has data")
         run("docker", "volume", "rm", *(f"{site.project}_storage-{zone}" for zone in "abc"))
-        site.execute(guide("Restore")[1])
+        down, restore = guide("Restore")[1].splitlines()
+        site.check_down(site.attempt(down))
+        site.execute(restore)
     load.check()
 
 
