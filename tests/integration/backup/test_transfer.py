@@ -11,9 +11,9 @@ import subprocess
 import pytest
 
 from conftest import BIN, make_table, wait_for
+from gate import Gate
 from s3.faults import Throttle
 from s3.mock_s3 import BUCKET, KEY_ID, SECRET, MockS3
-from waiting import let_time_pass
 
 ITEMS = [
     {"pk": {"S": "ключ"}, "sk": {"S": " a,\"b\"\r\n"}, "n": {"N": "-12.5"}, "b": {"B": b"\0\1\xff"}, "yes": {"BOOL": True}, "none": {"NULL": True}},
@@ -187,7 +187,7 @@ def many(tmp_path_factory):
     return folder
 
 
-def test_killed_transfers_resume(db, run, tmp_path, many):
+def test_killed_transfers_resume(cluster, db, run, tmp_path, many):
     """No row is lost or duplicated. An import resumes from its saved positions, and an export from its last saved page."""
     table = make_table(db, "t-killed")
     state = tmp_path / "t-killed.import-state.json"
@@ -202,21 +202,21 @@ def test_killed_transfers_resume(db, run, tmp_path, many):
     with open(tmp_path / "t-killed.bad-rows.csv", newline="") as f:
         assert [int(b["line"]) for b in csv.DictReader(f)] == 3 * list(range(1, ROWS // 3, 1000))
     assert not state.exists()
-    check_stopped_export(run, tmp_path, table)
+    with Gate(cluster) as gate:
+        check_stopped_export(gate, run, tmp_path, table)
 
 
-def check_stopped_export(run, tmp_path, table):
+def check_stopped_export(gate, run, tmp_path, table):
     state = tmp_path / "out" / f"{table}.export-state.json"
     for sig, status in ((signal.SIGINT, 130), (signal.SIGKILL, -9)):
-        process = run.start("export", table, "--to", "out", "--connections", "1")
-        wait_for("the export to begin", 20, lambda process=process: process.poll() is not None or state.exists())
-        let_time_pass(0.05, "the signal should arrive in the middle of the export")
-        process.send_signal(sig)
+        with gate.holding("Scan", skip=1) as held:
+            process = run.start("export", table, "--to", "out", "--connections", "1", "--endpoint", gate.endpoints[0])
+            wait_for("the export to request its second page", 20, lambda held=held: held)
+            process.send_signal(sig)
         assert process.wait() == status, process.stdout.read()
     data = tmp_path / "out/AWSDynamoDB" / state_of(state)["export"] / "data"
-    data.mkdir(parents=True, exist_ok=True)  # on a slow machine, the export was stopped before its first page
     (data / "written-and-not-in-the-state.json.gz").write_bytes(gzip.compress(b'{"Item":{"pk":{"S":"stray"}}}\n'))
-    assert "resuming export" in run("export", table, "--to", "out")
+    assert "resuming export" in run("export", table, "--to", "out", "--endpoint", gate.endpoints[0])
     lines = [line for file in data.iterdir() for line in gzip.open(file, "rt")]
     assert len(lines) == len(set(lines)) == ROWS - ROWS // 1000
     assert not state.exists()

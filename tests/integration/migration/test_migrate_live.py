@@ -8,6 +8,7 @@ import re
 import pytest
 
 from conftest import REGION, start
+from gate import Gate
 from migration import (
     MARK,
     STREAM,
@@ -24,7 +25,7 @@ from migration import (
     wait_for_no_difference,
 )
 from migration_application import TABLES, Application, create_tables, is_short_lived
-from migration_servers import Dynoxide, ExpiringCredentials, Gate
+from migration_servers import Dynoxide, ExpiringCredentials
 from principals import client_as, make_user, outcome
 from waiting import wait_for
 
