@@ -57,6 +57,13 @@ def shrink_disk(cluster: Cluster, mounts: contextlib.ExitStack) -> None:
     (directory / "wal").symlink_to(log)
 
 
+def add_disk(cluster: Cluster, mounts: contextlib.ExitStack, node: str, size: int) -> None:
+    """The log stays on the large disk. Its second segment would add up to eight points after the first moves, which stand for ten minutes."""
+    mounts.enter_context(mounted(cluster.data / node, size))
+    (log := cluster.data / f"wal-{node}").mkdir()
+    (cluster.data / node / "wal").symlink_to(log)
+
+
 def usage(cluster: Cluster) -> list[float]:
     """Return the percentage in use of each disk in zone b."""
     nodes = json.loads(cluster.tercet("nodes", "--json", "--data", cluster.data, check=False).stdout)
@@ -79,7 +86,7 @@ def test_new_nodes_relieve_a_full_one(cluster: Cluster) -> None:
         cluster.up()
         assert usage(cluster)[0] > 85
         for node, size in NEW_DISKS.items():
-            mounts.enter_context(mounted(cluster.data / node, size))
+            add_disk(cluster, mounts, node, size)
         cluster.up("--nodes-per-zone", "3")
         try:
             wait_for("usage within ten percentage points", 60, lambda: is_balanced(cluster), interval=0.5)
