@@ -445,6 +445,16 @@ def test_an_index_lags_until_the_lag_is_removed(mode, db):
         assert post(mode, "ListFaults")["Tables"] == []
 
 
+def test_a_lag_does_not_hold_back_earlier_writes(mode, db):
+    post(mode, "SetIndexLag", TableName="sessions", DelayMs=HOUR_MS)
+    for first in range(0, 1000, 25):
+        db.batch_write_item(RequestItems={"sessions": [{"PutRequest": {"Item": session(sk)}} for sk in range(first, first + 25)]})
+    post(mode, "SetIndexLag", TableName="sessions", DelayMs=0)  # these rows are now on their way to the index
+    post(mode, "SetIndexLag", TableName="sessions", DelayMs=HOUR_MS)
+    db.put_item(TableName="sessions", Item=session(1000))
+    assert count_rows(db, "sessions", "by-g") == 1000
+
+
 def test_a_search_is_current_unless_it_has_faults(mode, db, add):
     name = vectors.create(mode, "points", [vectors.definition("EUCLIDEAN", 1)], []).name
     table = vectors.Table(db, name)

@@ -159,8 +159,7 @@ static void on_indexes_current(struct exec_drain *drain, tc_err err) {
 /* Not every write has waited for its index rows: a transaction never does. */
 void exec__await_count(struct exec_op *op, const Tercet__Pb__TableDescriptor *d,
                        void (*then)(struct exec_op *op)) {
-    const bool lags = d->test_timing && d->test_timing->index_lag_ms > 0;
-    if (!op->exec->is_test || d->n_indexes == 0 || lags || is_changing(d)) {
+    if (!op->exec->is_test || d->n_indexes == 0 || exec__indexes_lag(d) || is_changing(d)) {
         start_wait(op, tc_slice_str(d->name), /* d= */ NULL, then);
         return;
     }

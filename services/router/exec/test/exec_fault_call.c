@@ -244,8 +244,7 @@ static bool waits_for_indexes(const struct exec_op *op, const struct route_call 
     if (call->kind != ROUTE_RANGE)
         return false;
     const Tercet__Pb__TableDescriptor *d = op->table->descriptor;
-    return call->table_id != d->table_id && is_first_range_call(op) &&
-           (d->test_timing == NULL || d->test_timing->index_lag_ms == 0);
+    return call->table_id != d->table_id && is_first_range_call(op) && !exec__indexes_lag(d);
 }
 
 static void intercept(const struct exec_op *op, struct route_call *call,

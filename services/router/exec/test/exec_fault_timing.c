@@ -35,6 +35,10 @@ static bool has_timing(const Tercet__Pb__TableDescriptor *d) {
     return t != NULL && (t->ttl_offset_s != 0 || t->ttl_paused || t->index_lag_ms != 0);
 }
 
+bool exec__indexes_lag(const Tercet__Pb__TableDescriptor *d) {
+    return d->test_timing != NULL && d->test_timing->index_lag_ms > 0;
+}
+
 static uint64_t now_s(const struct exec_op *op) {
     return exec_wall_ms(op->exec) / 1000;
 }
@@ -94,10 +98,39 @@ static enum api_error apply_index_lag(struct exec_op *op, Tercet__Pb__TableDescr
     return exec__require_active(op, d);
 }
 
+static void on_earlier_writes_indexed(struct exec_drain *drain, tc_err err) {
+    struct exec_op *op = drain->user;
+    op->deadline_ns = daemon_now_ns() + EXEC_DEADLINE_MS * UINT64_C(1000000);
+    if (err == TC_OK)
+        exec__change_write(op);
+    else
+        exec__fail(op, API_INTERNAL_SERVER_ERROR,
+                   "The index lag is not set, because earlier writes have not reached the indexes "
+                   "(%s). Call SetIndexLag again.",
+                   tc_err_name(err));
+}
+
+/* A lag holds back every row that is still on its way, but a test expects to see what it wrote
+ * before the lag began. */
+static void await_earlier_writes(struct exec_op *op, const Tercet__Pb__TableDescriptor *d) {
+    if (!exec__indexes_lag(d) || exec__indexes_lag(exec__change_previous(op))) {
+        exec__change_write(op);
+        return;
+    }
+    struct exec_drain *drain = tc_arena_alloc(op->req->arena, sizeof *drain);
+    TC_ASSERT(drain != NULL);
+    *drain = (struct exec_drain){.route = op->exec->route,
+                                 .table_id = d->table_id,
+                                 .done = on_earlier_writes_indexed,
+                                 .user = op};
+    exec__drain(drain);
+}
+
 void exec__set_index_lag(struct exec_op *op) {
     const struct set_index_lag *in = op->req->input;
     exec__table_change(op, &(struct exec_change){.table_name = in->table_name,
                                                  .apply = apply_index_lag,
+                                                 .before = await_earlier_writes,
                                                  .respond = write_response});
 }
 

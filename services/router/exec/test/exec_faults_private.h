@@ -72,6 +72,8 @@ struct exec_drain {
 void exec__drain(struct exec_drain *drain);
 
 /* exec_fault_timing.c */
+/* Return true if a test has set an index lag for the table. */
+bool exec__indexes_lag(const Tercet__Pb__TableDescriptor *d);
 /* Add the member "Tables" to the response, with each table whose timing a test has changed, and
  * complete it. */
 void exec__faults_list_timing(struct exec_op *op);
