@@ -25,6 +25,11 @@ def ready(cluster):
         return 0, ""
 
 
+def wait_until_not_ready(cluster, reason):
+    """Return the text of /readyz once it gives the reason. It shows the latest error, which can be one of the mock's random faults."""
+    return wait_for(f"the archiver to be not ready with \"{reason}\"", 30, lambda: (r := ready(cluster))[0] > 200 and reason in r[1] and r[1])
+
+
 def check_lines(mock):
     """Check that each group's manifest versions were stored once each and in order. Return the newest version of each group."""
     newest = {}
@@ -72,15 +77,13 @@ def test_faults_that_s3_allows(s3_cluster, mock, role):
         cluster.wait_until_archived()
         for fault, told in TOLD.items():
             plan.forced = fault
-            _, text = wait_for(f"the archiver is not ready while the store returns {fault}", 30, lambda: (r := ready(cluster))[0] > 200 and r)
-            assert "groups are not archived, for" in text and told in text, text
+            assert "groups are not archived, for" in wait_until_not_ready(cluster, told)
             assert cluster.metrics("archiver-a")["tercet_archiver_late_groups"] > 0
             plan.forced = ""
             wait_for("the archiver to be ready again", 30, lambda: ready(cluster)[0] == 200)
         _, renew, write = role
         renew("second")
-        _, text = wait_for("not ready with the old credentials", 30, lambda: (r := ready(cluster))[0] > 200 and r)
-        assert "the server does not know the access key" in text, text
+        wait_until_not_ready(cluster, "the server does not know the access key")
         write()
         wait_for("the archiver to load the new credentials", 30, lambda: ready(cluster)[0] == 200)
     assert not load.errors, load.errors
@@ -103,8 +106,7 @@ def test_an_empty_listing_does_not_start_a_second_archive(s3_cluster, mock):
     before = check_lines(mock)
     cluster.tercet("local", "start", "archiver-a", "--data", cluster.data, check=False)
     db.put_item(TableName=name, Item={"pk": {"S": "more"}})
-    _, text = wait_for("the archiver to distrust the listing", 30, lambda: (r := ready(cluster))[0] > 200 and r)
-    assert "but storage nodes know" in text, text
+    wait_until_not_ready(cluster, "but storage nodes know")
     cluster.expect_alerts("TercetArchiveDoubted", "TercetArchiveFails", "TercetDaemonNotReady")
     stays_true("the archive is unchanged", 2, lambda: {g: v for g, v in check_lines(mock).items() if g in before} == before)
     mock.store.hidden = False
