@@ -172,6 +172,8 @@ def test_sessions_of_flask_expire(cluster):
     import flask_session
 
     db = boto3.resource("dynamodb", endpoint_url=cluster.endpoints[0], region_name=REGION, aws_access_key_id=KEY, aws_secret_access_key=SECRET)
+    # Flask-Session's reads are eventually consistent, so a request could miss what the previous one has saved.
+    db.meta.client.meta.events.register("before-parameter-build.dynamodb.GetItem", lambda params, **_: params.update(ConsistentRead=True))
     app = flask.Flask("sessions")
     app.config.update(SESSION_TYPE="dynamodb", SESSION_DYNAMODB=db, SESSION_DYNAMODB_TABLE="flask-sessions", PERMANENT_SESSION_LIFETIME=3)
     flask_session.Session(app)
@@ -191,7 +193,6 @@ def test_sessions_of_flask_expire(cluster):
     while table.scan(ConsistentRead=True)["Count"]:
         assert time.time() < until, "the session is still there"
         time.sleep(0.5)
-    time.sleep(2)  # Flask-Session's reads are eventually consistent, so they may be about a second behind.
     assert browser.get("/joe").text == "nobody"
 
 
