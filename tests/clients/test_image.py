@@ -118,7 +118,9 @@ def test_compose_keeps_data_in_a_mounted_directory(compose, tmp_path):
 
 def test_testcontainers_module_for_go():
     # Ryuk, which removes the containers of a crashed test, is an image that would have to be downloaded.
-    assert "all good" in run(go_program("testcontainers"), IMAGE, env=dict(os.environ, TESTCONTAINERS_RYUK_DISABLED="true"))
+    # If /.dockerenv exists, the module assumes that the engine is on another host, and may connect to the default gateway.
+    env = dict(os.environ, TESTCONTAINERS_RYUK_DISABLED="true", TESTCONTAINERS_HOST_OVERRIDE="127.0.0.1")
+    assert "all good" in run(go_program("testcontainers"), IMAGE, env=env)
 
 
 def test_the_default_command_keeps_nothing(container):
