@@ -7,6 +7,7 @@ from conftest import free_base, make_table, start, wait_for
 from test_archive_lost import back_up, restored_keys
 from test_archive_owner import QUICK, keys_of, wait_for_restore_point, wait_until_table_is_archived, write
 from test_disaster import lose_everything
+from waiting import wait_past_next_second
 
 USUAL_LAG_S = 30
 TRIMMING = {"TERCET_SNAPSHOT_BYTES": "1", "TERCET_TRIM_WINDOW_MS": "0", "TERCET_TRIM_DELAY_MS": "0", "TERCET_TRIM_ENDED_MS": "0"}
@@ -38,7 +39,7 @@ def test_undo(request):
         db = cluster.client()
         write(db, make_table(db, "orders"), ["early"])
         cluster.settle()
-        until = f"{time.time():.3f}"
+        until = f"{wait_past_next_second()}.000"
         write(db, make_table(db, "newer"), ["late"])
         write(db, "orders", ["late"])
         backup = back_up(db, "orders")
