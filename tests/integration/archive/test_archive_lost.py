@@ -110,7 +110,8 @@ def test_a_complete_copy_stays_the_archive(trimming):
     for node in ("archiver-a", "scrubber-a", "backup-a"):
         cluster.one("start", node)
     restart_archiver(cluster, resets=True)
-    wait_for_restore_point(archive)
+    # A new restore point would not show that the archiver has accepted the copy, because a complete copy needs no upload for it.
+    assert any(cluster.scrub()[0] == 0 for _ in range(3)), cluster.tercet("scrub", "--data", cluster.data, check=False).stdout
     restart_archiver(cluster, resets=False)
     write(db, "things", ["later"])
     assert restored_keys(db, back_up(db, "things"), "new") == {"early", "later"}
