@@ -1,9 +1,12 @@
-/* Orphan replicas, whose group ended while their node was outside the cluster.
+/* Orphan replicas, whose group has ended without them.
  *
  * Splits and merges do not wait for an unreachable node, and deletions keep no record for a node
  * that was drained and forgotten. If the node returns, its replica finds no leader and no other
  * member. The replica's log is never archived, which holds back the restore point of the whole
- * cluster. */
+ * cluster.
+ *
+ * A request to create a replica may also be delayed until its table has been deleted. Nothing would
+ * ever write to that replica, and every scrub would fail on it. */
 #include "core/key/key.h"
 #include "core/plan/plan_private.h"
 
@@ -34,15 +37,16 @@ static bool is_forgotten(const struct plan_snapshot *s, uint64_t table_id) {
 }
 
 /* A recovered system group may have lost the record of a table that was never deleted. Such a
- * table's last replica is therefore deleted only from a node that is being emptied. */
+ * table's replica is therefore deleted only if it holds nothing, or if it is the last one and its
+ * node is being emptied. */
 static bool is_orphan(const struct plan_snapshot *s, const struct plan_replica *r) {
     if (r->partial)
         return false; /* its ancestor may be among the groups that are left out */
     if (plan__record(s, r->group_id) || plan__has_leader(s, r->group_id))
         return false;
-    return is_superseded(s, r) ||
-           (s->nodes[r->node_index].draining && plan__holders(s, r->group_id) == 1 &&
-            is_forgotten(s, r->table_id));
+    const bool is_dispensable =
+        r->is_blank || (s->nodes[r->node_index].draining && plan__holders(s, r->group_id) == 1);
+    return is_superseded(s, r) || (is_dispensable && is_forgotten(s, r->table_id));
 }
 
 void plan__orphans(const struct plan_snapshot *s, struct plan_out *out) {

@@ -59,6 +59,14 @@ static bool is_small(const Tercet__Pb__ReplicaInfo *r, const struct shell_limits
            (limits->partition_bytes == 0 || r->item_bytes <= limits->partition_bytes / 2);
 }
 
+/* A learner's log starts at its leader's position. A replica with a B-tree and a trimmed log, such
+ * as the child of a split, may hold rows that are not counted as items. */
+static bool is_blank(const Tercet__Pb__ReplicaInfo *r) {
+    if (strcmp(r->state, "log") == 0)
+        return r->last == r->base_index;
+    return strcmp(r->state, "ok") == 0 && r->last == 0 && r->item_count == 0;
+}
+
 static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo *r,
                                       const struct shell_limits *limits) {
     const Tercet__Pb__Partition *p = r->partition;
@@ -80,6 +88,7 @@ static struct plan_replica replica_of(size_t node, const Tercet__Pb__ReplicaInfo
             strstr(r->state, STORE_ROLLED_BACK_TEXT) || strstr(r->state, STORE_LOST_TEXT),
         .has_entries = r->last > 0 || strstr(r->state, STORE_DAMAGED_TEXT) != NULL,
         .has_items = r->item_count > 0,
+        .is_blank = is_blank(r),
         .schema_version = r->schema_version,
         .over_rate = r->over_rate,
         .large = limits->partition_bytes > 0 && r->item_bytes > limits->partition_bytes,

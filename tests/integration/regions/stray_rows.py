@@ -3,58 +3,10 @@
 A region does not pass on the rows that it receives. Once the floor has passed their versions, only a scrub can find them.
 The field numbers are those of proto/region.proto and proto/global.proto.
 """
-import collections
 import re
-import subprocess
 import time
 
-
-class Fixed64(int):
-    pass
-
-
-def varint(n):
-    return bytes([n]) if n < 0x80 else bytes([n & 0x7f | 0x80]) + varint(n >> 7)
-
-
-def encode(*fields):
-    """Encode (number, value) pairs as a protobuf message."""
-    out = b""
-    for number, value in fields:
-        if isinstance(value, bytes):
-            out += varint(number << 3 | 2) + varint(len(value)) + value
-        elif isinstance(value, Fixed64):
-            out += varint(number << 3 | 1) + value.to_bytes(8, "little")
-        else:
-            out += varint(number << 3) + varint(value)
-    return out
-
-
-def take_varint(data):
-    length = next(i for i, byte in enumerate(data) if byte < 0x80) + 1
-    return sum((byte & 0x7f) << 7 * i for i, byte in enumerate(data[:length])), data[length:]
-
-
-def decode(data):
-    """Return {number: [values]}."""
-    fields = collections.defaultdict(list)
-    while data:
-        tag, data = take_varint(data)
-        value, data = (Fixed64.from_bytes(data[:8], "little"), data[8:]) if tag & 7 == 1 else take_varint(data)
-        if tag & 7 == 2:
-            value, data = data[:value], data[value:]
-        fields[tag >> 3].append(value)
-    return fields
-
-
-def call(url, request, *options):
-    """Make a unary gRPC call, and return the fields of its RegionReply."""
-    done = subprocess.run(["curl", "-sS", "--noproxy", "*", "--max-time", "60", "-H", "content-type: application/grpc", "-H", "te: trailers",
-                           "--data-binary", "@-", *options, url], input=len(request).to_bytes(5, "big") + request, capture_output=True)
-    assert done.returncode == 0 and done.stdout, done.stderr
-    reply = decode(done.stdout[5:])
-    assert not reply[1], reply[1]
-    return reply
+from grpc_client import Fixed64, call, decode, encode
 
 
 def cluster_id(region):

@@ -127,6 +127,38 @@ static void a_drained_node_loses_its_replica_of_a_forgotten_table(void **state) 
     }
 }
 
+/* The request that created the replica arrived after the table had been deleted. */
+static void a_blank_replica_of_a_forgotten_table_is_deleted(void **state) {
+    (void)state;
+    struct plan_snapshot s = three_nodes();
+    struct plan_index index = {.table_id = 104};
+    struct plan_table t = {.table_id = 102, .indexes = &index, .index_count = 1};
+    const struct plan_replica late = {.group_id = 101, .table_id = 100, .is_blank = true};
+    struct plan_replica held[2] = {late, late};
+    held[1].node_index = 1;
+    t.status = PLAN_CREATING;
+    s.next_id = 106;
+    read_table(&s, &t, NULL);
+    s.replicas = held;
+    s.replica_count = 2;
+    assert_int_equal(deletions(&s), 2);
+    held[1].is_blank = false;
+    assert_int_equal(deletions(&s), 1);
+    assert_int_equal(out.actions[out.count - 1].node_index, 0);
+    held[1].leader = true;
+    assert_int_equal(deletions(&s), 0);
+    s.replica_count = 1;
+    held[0].partial = true;
+    assert_int_equal(deletions(&s), 0);
+    const uint64_t kept[] = {PLAN_SYSTEM_TABLE_ID, 102, 104, 106}; /* 106: not allocated yet */
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++) {
+        held[0] = late;
+        held[0].table_id = kept[i];
+        held[0].group_id = kept[i] + (kept[i] != PLAN_SYSTEM_TABLE_ID);
+        assert_int_equal(deletions(&s), 0);
+    }
+}
+
 static void a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
@@ -468,6 +500,7 @@ int main(void) {
         cmocka_unit_test(placed_table_gets_replicas_then_becomes_active),
         cmocka_unit_test(deletion_waits_for_an_unreachable_quorum),
         cmocka_unit_test(a_drained_node_loses_its_replica_of_a_forgotten_table),
+        cmocka_unit_test(a_blank_replica_of_a_forgotten_table_is_deleted),
         cmocka_unit_test(a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not),
         cmocka_unit_test(replica_of_a_dropped_table_goes_when_its_node_returns),
         cmocka_unit_test(stale_record_creates_nothing),
