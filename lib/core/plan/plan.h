@@ -121,7 +121,7 @@ struct plan_replica {
     bool only_member; /* `tercet recover` has left the group with this member alone */
     bool has_entries; /* its log has had an entry, or damage may hide one */
     bool has_items;
-    bool is_blank;    /* it is known to hold neither rows nor log entries */
+    bool is_blank;    /* it reports neither rows nor log entries */
     bool partial;     /* the snapshot may lack other groups with its table ID */
     bool over_rate;   /* demand exceeds the partition limit, so it is using burst capacity */
     bool large;       /* it exceeds the size limit of a partition */
