@@ -23,7 +23,16 @@ static struct plan_snapshot three_nodes(void) {
     return (struct plan_snapshot){.nodes = nodes, .node_count = 3, .next_id = PLAN_FIRST_ID};
 }
 
-static void halts(const struct plan_snapshot *s) {
+static inline void read_table(struct plan_snapshot *s, struct plan_table *t,
+                              struct plan_partition *p) {
+    s->tables_read = true;
+    s->tables = t;
+    s->table_count = 1;
+    s->partitions = p;
+    s->partition_count = p != NULL;
+}
+
+static inline void halts(const struct plan_snapshot *s) {
     plan_step(s, &out);
     assert_int_equal(out.count, 0);
     assert_non_null(out.halted);

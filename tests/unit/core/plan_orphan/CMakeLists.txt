@@ -1,0 +1,1 @@
+tc_test(core_plan_orphan LINK core_plan)
