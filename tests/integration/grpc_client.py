@@ -1,5 +1,6 @@
 """Calls a daemon as another daemon would, with protobuf messages that are given by field number."""
 import collections
+import re
 import subprocess
 
 
@@ -42,10 +43,14 @@ def decode(data):
 
 
 def call(url, request, *options):
-    """Make a unary gRPC call, and return the fields of its response. The first field is the error, which must be absent."""
+    """Make a unary gRPC call that must succeed, and return the fields of its response.
+
+    A daemon reports an error in the trailer tercet-err, or in the first field of the response.
+    """
     done = subprocess.run(["curl", "-sS", "--noproxy", "*", "--max-time", "60", "-H", "content-type: application/grpc", "-H", "te: trailers",
-                           "--data-binary", "@-", *options, url], input=len(request).to_bytes(5, "big") + request, capture_output=True)
-    assert done.returncode == 0 and done.stdout, done.stderr
+                           "--dump-header", "/dev/stderr", "--data-binary", "@-", *options, url],
+                          input=len(request).to_bytes(5, "big") + request, capture_output=True)
+    assert done.returncode == 0 and done.stdout and re.search(rb"^tercet-err: 0\r?$", done.stderr, re.M), done.stderr
     reply = decode(done.stdout[5:])
     assert not reply[1], reply[1]
     return reply
