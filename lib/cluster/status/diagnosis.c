@@ -86,6 +86,7 @@ static const struct link {
     {"TercetLogFull", NULL, NO_ARCHIVE | FULL_DISK, ERRORS},
     {"TercetDaemonNotReady", "scrubber", LOCKED_OUT, 0},
     {"TercetDaemonNotReady", "backup", NO_LEADER | LOCKED_OUT, NO_JOBS},
+    {"TercetDaemonNotReady", "streams", NO_LEADER | NO_ARCHIVE | LOCKED_OUT, 0},
     {"TercetDaemonNotReady", NULL, NO_LEADER | LOCKED_OUT, 0},
     {"TercetNoJobRunner", NULL, NO_JOBS, NO_JOBS},
     {"TercetJobStalled", NULL, NO_LEADER | NO_ARCHIVE, NO_JOBS},

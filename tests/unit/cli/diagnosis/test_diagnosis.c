@@ -291,6 +291,14 @@ static void one_ready_archiver_is_enough(void **state) {
     EXPECT(STATUS_DEGRADED, "*not backed up.", "archiver-a is not ready*", "archiver-b and *");
 }
 
+static void an_unreachable_archive_explains_unready_streams_daemons(void **state) {
+    (void)state;
+    status.daemons[DAEMON_STREAMS].report->ready = false;
+    EXPECT(STATUS_SERVED, "All tables are served.", "streams-a is not ready*");
+    status.daemons[DAEMON_ARCHIVER].report->ready = false;
+    EXPECT(STATUS_SERVED, "All tables are served.", "archiver-a is not ready*");
+}
+
 static void the_balancer_is_blamed_only_if_routers_work(void **state) {
     (void)state;
     report("canary-*", PROBES("a", "ok") BALANCER("unreachable"));
@@ -363,6 +371,7 @@ int main(void) {
         TEST(a_full_disk_matters_while_its_node_leads),
         TEST(a_chain_of_symptoms_ends_at_its_cause),
         TEST(one_ready_archiver_is_enough),
+        TEST(an_unreachable_archive_explains_unready_streams_daemons),
         TEST(the_balancer_is_blamed_only_if_routers_work),
         TEST(the_failing_one_of_two_balancers_is_named),
         TEST(stopped_nodes_come_before_a_hung_one),
