@@ -33,6 +33,8 @@ from net import HUB, make_hub, sh  # noqa: E402
 from replay import Recording  # noqa: E402
 
 BALANCER_PORT, ARCHIVE_PORT = 8443, 9000
+# An archiver reports a failed upload for this long if the other archiver has taken over the group.
+LATE_GROUP_EXPIRY_S = 120
 EVERYTHING, NOTHING = {"read", "write"}, set()
 # On a busy test machine, requests really are slow. That is reported in addition to the fault.
 LATENCY_ALERTS = {"TercetRouterSlow", "TercetNodeOverloaded"}
@@ -151,11 +153,19 @@ class Site:
             working.add("read")
         return working
 
+    def status(self):
+        return json.loads(self.a.tercet("status", "--json").stdout)
+
     def alerts(self):
-        return {p["alert"] for p in json.loads(self.a.tercet("status", "--json").stdout)["problems"]}
+        return {p["alert"] for p in self.status()["problems"]}
 
     def wait_until_healthy(self):
-        assert poll(120, lambda: self.alerts() <= LATENCY_ALERTS, interval=3), self.a.tercet("status").stdout
+        problems = []
+
+        def is_healthy():
+            problems[:] = [p["text"] for p in self.status()["problems"] if p["alert"] not in LATENCY_ALERTS]
+            return not problems
+        assert poll(LATE_GROUP_EXPIRY_S + 30, is_healthy, interval=3), problems
 
     def record_health(self, minutes):
         wait_for("clients are served", 90, lambda: self.served() == EVERYTHING, interval=1)
@@ -247,6 +257,12 @@ def archive_unreachable(site):
     site.expect("All tables are served, but new writes are not backed up.", "archiver-? is not ready: *", "Make the object store usable*/archive-down.md",
                 EVERYTHING)
     site.archive.start()
+    returned = time.monotonic()
+
+    def has_caught_up():
+        elapsed, age = time.monotonic() - returned, site.status()["restore_point_age_s"]
+        return age is not None and age < elapsed
+    wait_for("a restore point after the archive's return", 90, has_caught_up, interval=3)
     return ["TercetServiceLost"]
 
 
