@@ -10,20 +10,46 @@
 #include "core/key/key.h"
 #include "core/plan/plan_private.h"
 
-/* Return true if only newer groups cover the replica's first key. IDs increase, so a descendant has
- * a higher ID than its ancestors. A new group that is not in the catalog yet always has an ancestor
- * there that covers its first key. */
+static bool contains(const uint64_t *ids, uint32_t count, uint64_t id) {
+    for (uint32_t i = 0; i < count; i++)
+        if (ids[i] == id)
+            return true;
+    return false;
+}
+
+/* Return true if the partition's table or index lists it, so that it serves requests. */
+static bool is_listed(const struct plan_snapshot *s, const struct plan_partition *p) {
+    for (uint32_t i = 0; i < s->table_count; i++) {
+        const struct plan_table *t = &s->tables[i];
+        if (t->table_id == p->table_id)
+            return contains(t->group_ids, t->group_id_count, p->group_id);
+        for (uint32_t k = 0; k < t->index_count; k++) {
+            const struct plan_index *index = &t->indexes[k];
+            if (index->table_id == p->table_id)
+                return contains(index->group_ids, index->group_id_count, p->group_id);
+        }
+    }
+    return false;
+}
+
+/* Return true if a newer group has taken over the replica's first key. IDs increase, so a
+ * descendant has a higher ID than its ancestors. A new group that is not in the catalog yet always
+ * has a listed ancestor that covers its first key.
+ *
+ * An ancestor that is no longer listed must not protect the replica, because its split or merge
+ * waits for the replica to be deleted. Such records decide only if no listed group has the key. */
 static bool is_superseded(const struct plan_snapshot *s, const struct plan_replica *r) {
-    bool covered = false;
+    bool has_older = false, has_newer = false;
     for (uint32_t i = 0; i < s->partition_count; i++) {
         const struct plan_partition *p = &s->partitions[i];
         if (p->table_id != r->table_id || !key_in_range(r->start, p->start, p->end))
             continue;
-        if (p->group_id < r->group_id)
-            return false;
-        covered = true;
+        if (is_listed(s, p))
+            return p->group_id > r->group_id;
+        has_older = has_older || p->group_id < r->group_id;
+        has_newer = has_newer || p->group_id > r->group_id;
     }
-    return covered;
+    return has_newer && !has_older;
 }
 
 /* Return true if the ID was allocated but no table, index or dropped-table record uses it. */

@@ -94,11 +94,48 @@ static void a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not(void
     assert_int_equal(deletions(&s), 0);
 }
 
+/* 101 was split into 102 and 103, and 103 into 104 and 105. The split of 101 waits until no node
+ * holds 103, whose record is gone. */
+static void the_record_of_a_retiring_ancestor_protects_no_replica(void **state) {
+    (void)state;
+    const struct tc_slice low = TC_SLICE_LIT("a low hash"), high = TC_SLICE_LIT("the high hash");
+    struct plan_partition p[4] = {{.group_id = 101, .table_id = 100},
+                                  {.group_id = 102, .table_id = 100, .end = low},
+                                  {.group_id = 104, .table_id = 100, .start = low, .end = high},
+                                  {.group_id = 105, .table_id = 100, .start = high}};
+    const uint64_t before[] = {101}, after[] = {102, 104, 105};
+    for (int is_index = 0; is_index < 2; is_index++) {
+        struct plan_snapshot s = three_nodes();
+        struct plan_index index = {.table_id = is_index ? 100 : 99, .status = PLAN_ACTIVE};
+        struct plan_table t = {.table_id = is_index ? 99 : 100, .status = PLAN_ACTIVE};
+        const uint64_t **listed = is_index ? &index.group_ids : &t.group_ids;
+        uint32_t *listed_count = is_index ? &index.group_id_count : &t.group_id_count;
+        struct plan_replica held = {.group_id = 103, .table_id = 100, .start = low};
+        t.indexes = &index;
+        t.index_count = 1;
+        s.next_id = 110;
+        read_table(&s, &t, p);
+        s.partition_count = 4;
+        s.replicas = &held;
+        s.replica_count = 1;
+        assert_int_equal(deletions(&s), 0); /* the table lists no group for its keys */
+        *listed = before;
+        *listed_count = 1;
+        assert_int_equal(deletions(&s), 0);
+        *listed = after;
+        *listed_count = 3;
+        assert_int_equal(deletions(&s), 1);
+        held.group_id = 106; /* a child of 104 that is not recorded yet */
+        assert_int_equal(deletions(&s), 0);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_drained_node_loses_its_replica_of_a_forgotten_table),
         cmocka_unit_test(a_blank_replica_of_a_forgotten_table_is_deleted),
         cmocka_unit_test(a_replica_of_a_retired_parent_is_deleted_and_a_new_child_is_not),
+        cmocka_unit_test(the_record_of_a_retiring_ancestor_protects_no_replica),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
