@@ -24,10 +24,7 @@ static bool has_successors(const struct plan_snapshot *s, uint64_t group_id) {
 }
 
 static bool is_listed(const struct plan_table *t, uint64_t group_id) {
-    for (uint32_t i = 0; i < t->group_id_count; i++)
-        if (t->group_ids[i] == group_id)
-            return true;
-    return false;
+    return plan__is_among(t->group_ids, t->group_id_count, group_id);
 }
 
 /* Return true for a new group that has not replaced its parent in the table's record yet. */

@@ -3,13 +3,6 @@
  * size decide which groups are split or merged. */
 #include "core/plan/plan_private.h"
 
-static bool is_among(const uint64_t *group_ids, uint32_t count, uint64_t group_id) {
-    for (uint32_t i = 0; i < count; i++)
-        if (group_ids[i] == group_id)
-            return true;
-    return false;
-}
-
 static uint64_t hash_range_width(const struct plan_partition *p) {
     return p->last_hash - p->first_hash;
 }
@@ -33,7 +26,8 @@ static const struct plan_partition *next_widest(const struct plan_snapshot *s,
     for (uint32_t i = 0; i < g->group_id_count; i++) {
         const struct plan_partition *p = plan__record(s, g->group_ids[i]);
         if (p == NULL || hash_range_width(p) == 0 ||
-            is_among(s->refused, s->refused_count, p->group_id) || !is_behind(p, i, before, *at) ||
+            plan__is_among(s->refused, s->refused_count, p->group_id) ||
+            !is_behind(p, i, before, *at) ||
             (widest && hash_range_width(widest) >= hash_range_width(p)))
             continue;
         widest = p;
@@ -79,7 +73,7 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
         p = next_widest(s, g, p, &at);
         if (p == NULL)
             return;
-        bool ordered = is_among(s->reshaped, s->reshaped_count, p->group_id);
+        bool ordered = plan__is_among(s->reshaped, s->reshaped_count, p->group_id);
         struct plan_action *a = ordered ? NULL : plan__add(out, PLAN_SPLIT);
         if (a == NULL)
             continue;
@@ -95,8 +89,8 @@ void plan__grow(const struct plan_snapshot *s, const struct plan_growth *g, stru
 static void split_one(const struct plan_snapshot *s, const struct plan_growth *g, uint64_t group_id,
                       struct tc_slice key, struct plan_out *out) {
     const struct plan_partition *p = plan__record(s, group_id);
-    if (p == NULL || key.len == 0 || is_among(s->refused, s->refused_count, group_id) ||
-        is_among(s->reshaped, s->reshaped_count, group_id))
+    if (p == NULL || key.len == 0 || plan__is_among(s->refused, s->refused_count, group_id) ||
+        plan__is_among(s->reshaped, s->reshaped_count, group_id))
         return;
     struct plan_action *a = plan__add(out, PLAN_SPLIT);
     if (a == NULL)
@@ -109,7 +103,7 @@ static void split_one(const struct plan_snapshot *s, const struct plan_growth *g
 
 static bool is_reshaped(const struct plan_snapshot *s, const struct plan_growth *g) {
     for (uint32_t i = 0; i < g->group_id_count; i++)
-        if (is_among(s->reshaped, s->reshaped_count, g->group_ids[i]))
+        if (plan__is_among(s->reshaped, s->reshaped_count, g->group_ids[i]))
             return true;
     return false;
 }
@@ -123,7 +117,7 @@ static bool split_for_headroom(const struct plan_snapshot *s, const struct plan_
     uint32_t most = plan_partitions_max(s) / 8 * 7; /* the rest is for hot and large groups */
     for (uint32_t i = 0; i < g->group_id_count && g->group_id_count < most; i++) {
         if (!plan__demand(s, g->group_ids[i], &d) || d.room_key.len == 0 ||
-            is_among(s->refused, s->refused_count, d.group_id))
+            plan__is_among(s->refused, s->refused_count, d.group_id))
             continue;
         split_one(s, g, d.group_id, d.room_key, out);
         return true;
@@ -134,7 +128,7 @@ static bool split_for_headroom(const struct plan_snapshot *s, const struct plan_
 static bool is_cold(const struct plan_snapshot *s, uint64_t group_id) {
     struct plan_replica d;
     return plan__demand(s, group_id, &d) && d.cold &&
-           !is_among(s->refused, s->refused_count, group_id);
+           !plan__is_among(s->refused, s->refused_count, group_id);
 }
 
 /* Merge the first pair of adjacent cold groups. group_ids is in key order. */
@@ -143,7 +137,7 @@ static void merge_cold_pair(const struct plan_snapshot *s, const struct plan_gro
     const struct plan_table *t = &s->tables[g->table_index];
     for (uint32_t i = 0; i + 1 < g->group_id_count; i++) {
         if (!is_cold(s, g->group_ids[i]) || !is_cold(s, g->group_ids[i + 1]) ||
-            is_among(t->unmergeable, t->unmergeable_count, g->group_ids[i]))
+            plan__is_among(t->unmergeable, t->unmergeable_count, g->group_ids[i]))
             continue;
         struct plan_action *a = plan__add(out, PLAN_MERGE);
         if (a == NULL)

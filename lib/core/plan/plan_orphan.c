@@ -10,23 +10,16 @@
 #include "core/key/key.h"
 #include "core/plan/plan_private.h"
 
-static bool contains(const uint64_t *ids, uint32_t count, uint64_t id) {
-    for (uint32_t i = 0; i < count; i++)
-        if (ids[i] == id)
-            return true;
-    return false;
-}
-
 /* Return true if the partition's table or index lists it, so that it serves requests. */
 static bool is_listed(const struct plan_snapshot *s, const struct plan_partition *p) {
     for (uint32_t i = 0; i < s->table_count; i++) {
         const struct plan_table *t = &s->tables[i];
         if (t->table_id == p->table_id)
-            return contains(t->group_ids, t->group_id_count, p->group_id);
+            return plan__is_among(t->group_ids, t->group_id_count, p->group_id);
         for (uint32_t k = 0; k < t->index_count; k++) {
             const struct plan_index *index = &t->indexes[k];
             if (index->table_id == p->table_id)
-                return contains(index->group_ids, index->group_id_count, p->group_id);
+                return plan__is_among(index->group_ids, index->group_id_count, p->group_id);
         }
     }
     return false;
@@ -36,8 +29,9 @@ static bool is_listed(const struct plan_snapshot *s, const struct plan_partition
  * descendant has a higher ID than its ancestors. A new group that is not in the catalog yet always
  * has a listed ancestor that covers its first key.
  *
- * An ancestor that is no longer listed must not protect the replica, because its split or merge
- * waits for the replica to be deleted. Such records decide only if no listed group has the key. */
+ * A retiring ancestor is recorded but not listed. It does not protect the replica, because its
+ * split or merge waits for the replica to be deleted. Unlisted records decide only if no listed
+ * group has the key. */
 static bool is_superseded(const struct plan_snapshot *s, const struct plan_replica *r) {
     bool has_older = false, has_newer = false;
     for (uint32_t i = 0; i < s->partition_count; i++) {

@@ -59,6 +59,13 @@ bool plan__has_current_schema(const struct plan_table *t, const struct plan_grou
  * new version first, in which case no other action may write the table's record in this round. */
 bool plan__sync_schema(const struct plan_snapshot *s, uint32_t table, struct plan_out *out);
 
+static inline bool plan__is_among(const uint64_t *group_ids, uint32_t count, uint64_t group_id) {
+    for (uint32_t i = 0; i < count; i++)
+        if (group_ids[i] == group_id)
+            return true;
+    return false;
+}
+
 /* place.c */
 bool plan__accepts_replicas(const struct plan_snapshot *s, uint32_t node);
 /* Choose the nodes for a new group. If that is impossible, set out->halted and return false. */
