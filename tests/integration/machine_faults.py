@@ -165,7 +165,7 @@ class Site:
         def is_healthy():
             problems[:] = [p["text"] for p in self.status()["problems"] if p["alert"] not in LATENCY_ALERTS]
             return not problems
-        assert poll(LATE_GROUP_EXPIRY_S + 30, is_healthy, interval=3), problems
+        assert poll(120, is_healthy, interval=3), problems
 
     def record_health(self, minutes):
         wait_for("clients are served", 90, lambda: self.served() == EVERYTHING, interval=1)
@@ -263,6 +263,7 @@ def archive_unreachable(site):
         elapsed, age = time.monotonic() - returned, site.status()["restore_point_age_s"]
         return age is not None and age < elapsed
     wait_for("a restore point after the archive's return", 90, has_caught_up, interval=3)
+    wait_for("the archivers to report no late group", LATE_GROUP_EXPIRY_S + 30, lambda: "TercetArchiveFails" not in site.alerts(), interval=3)
     return ["TercetServiceLost"]
 
 
