@@ -12,6 +12,7 @@ struct store_seal {
     uint64_t hlc_ns;         /* SPLIT and MERGE: the entry's hybrid time */
     uint64_t group_ids[2];   /* SPLIT: left and right child; SEAL, MERGE: the merged group and 0 */
     struct tc_buf key;       /* SPLIT: first key of the right child */
+    uint64_t left_group_id;  /* SEAL */
     uint64_t right_group_id; /* MERGE */
     uint64_t right_index;
     uint64_t right_chain;

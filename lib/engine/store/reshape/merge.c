@@ -43,6 +43,7 @@ tc_err store__merge_apply_seal(struct replica *r, const struct paxos_entry *e,
     if (r->group.seal == NULL) {
         r->group.seal = store__seal_new(PAXOS_SEAL, e);
         r->group.seal->group_ids[0] = seal.merged_group_id;
+        r->group.seal->left_group_id = seal.left_group_id;
         r->archive.urgent_index = e->index;
     }
     if (!is_saved(r, e->index))
@@ -178,6 +179,12 @@ void store__merge_tick(struct replica *left, uint64_t now_ns) {
 
 /* ---- requests: first the right group is sealed, then the left group merges with it */
 
+static bool are_adjacent(const struct replica *left, const struct replica *right) {
+    const Tercet__Pb__Partition *a = left->desc->partition, *b = right->desc->partition;
+    return a->table_id == b->table_id && a->end.len > 0 &&
+           tc_slice_eq(proto_slice(a->end), proto_slice(b->start));
+}
+
 static bool group_ids_are_valid(uint64_t left_group_id, uint64_t right_group_id,
                                 uint64_t merged_group_id) {
     return left_group_id && right_group_id && merged_group_id && left_group_id != right_group_id &&
@@ -231,7 +238,7 @@ static tc_err check_seal(struct replica *r, const Tercet__Pb__SealRequest *req) 
     TC_TRY(store__seal_group_id_free(r->store, req->merged_group_id));
     if (left == NULL || left->paxos == NULL)
         return TC_ENOTALIGNED;
-    if (!store__seal_neighbours(left, r))
+    if (!are_adjacent(left, r))
         return TC_EINVAL;
     if (store__seal_type(left) != 0)
         return TC_EEXISTS;
@@ -311,7 +318,7 @@ static tc_err check_merge(struct replica *r, const Tercet__Pb__MergeRequest *req
     TC_TRY(store__seal_group_id_free(r->store, req->merged_group_id));
     if (right == NULL || right->paxos == NULL)
         return TC_ENOTALIGNED;
-    if (!store__seal_neighbours(r, right))
+    if (!are_adjacent(r, right))
         return TC_EINVAL;
     uint16_t type = store__seal_type(right);
     if ((type != 0 && type != PAXOS_SEAL) ||

@@ -31,22 +31,10 @@ void store__seal_free(struct replica *r) {
 
 /* ---- retention of sealed replicas */
 
-bool store__seal_neighbours(const struct replica *left, const struct replica *right) {
-    const Tercet__Pb__Partition *a = left->desc->partition, *b = right->desc->partition;
-    return a->table_id == b->table_id && a->end.len > 0 &&
-           tc_slice_eq(proto_slice(a->end), proto_slice(b->start));
-}
-
-/* Return true if a left neighbor on this store may still build the merged group from `r`. */
+/* Return true if the left group on this store may still build the merged group from `r`. */
 static bool may_be_merged(const struct replica *r) {
-    const struct store *s = r->store;
-    for (size_t i = 0; i < s->replica_count; i++) {
-        const struct replica *left = s->replicas[i];
-        if (store__seal_neighbours(left, r) &&
-            (left->group.seal == NULL || !left->group.seal->done))
-            return true;
-    }
-    return false;
+    const struct replica *left = store__find(r->store, r->group.seal->left_group_id);
+    return left && (left->group.seal == NULL || !left->group.seal->done);
 }
 
 static bool is_recent(const struct replica *r, uint64_t since_ns) {

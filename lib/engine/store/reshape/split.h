@@ -39,8 +39,6 @@ void store__seal_tick(struct replica *r, uint64_t now_ns);
 /* Resume a stalled parent because its children's B-trees, or the inputs for building them, are
  * ready. `r` may be NULL. */
 void store__seal_wake(struct replica *r);
-/* Return true if both groups belong to one table and `left` ends where `right` begins. */
-bool store__seal_neighbours(const struct replica *left, const struct replica *right);
 /* Start or continue applying the entry that seals the log.
  *   Errors   TC_EBUSY  waiting for a checkpoint, a B-tree or the other side of a merge; the
  *              caller stalls and retries

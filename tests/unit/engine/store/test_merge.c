@@ -201,6 +201,25 @@ static void a_leader_without_the_right_side_does_not_merge(void **state) {
     assert_merged(c);
 }
 
+/* The merged group may be split at the same key again, and its left child moved to this store. */
+static void only_its_own_left_side_keeps_a_sealed_group(void **state) {
+    struct cluster *c = *state;
+    struct store *s = c->nodes[0].store;
+    wait_sealed(c);
+    cluster_run(c, 1000);
+    const Tercet__Pb__CreateReplicaRequest *left = store__find(s, LEFT)->desc;
+    Tercet__Pb__Partition same_range = *left->partition;
+    Tercet__Pb__CreateReplicaRequest later = TERCET__PB__CREATE_REPLICA_REQUEST__INIT;
+    same_range.group_id = MERGED + 1;
+    later.partition = &same_range;
+    later.replica_id = left->replica_id;
+    later.table_name = left->table_name;
+    assert_int_equal(store_create_replica(s, &later), TC_OK);
+    assert_int_equal(store_delete_replica(s, RIGHT), TC_EBUSY);
+    assert_int_equal(store_delete_replica(s, LEFT), TC_OK);
+    assert_int_equal(store_delete_replica(s, RIGHT), TC_OK);
+}
+
 static bool all_are_building(struct cluster *c) {
     for (int n = 0; n < NODES; n++)
         if (!state_is(c, n, MERGED, "building"))
@@ -412,6 +431,8 @@ int merge_tests(void) {
                                         setup_unsplit, teardown),
         cmocka_unit_test_setup_teardown(invalid_seals_and_merges_are_rejected, setup, teardown),
         cmocka_unit_test_setup_teardown(a_seal_permits_only_its_own_merge, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_its_own_left_side_keeps_a_sealed_group, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(parents_are_kept_until_request_ids_expire, setup, teardown),
         cmocka_unit_test_setup_teardown(a_seal_survives_power_loss_on_all_nodes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_merge_outlasts_slow_checkpoints_on_all_nodes, setup,
