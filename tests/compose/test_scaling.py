@@ -51,6 +51,16 @@ def wait_for_work(containers, name, at_least=1, seconds=120):
         print(f"\n{container}: {name} {metric(container, name):.0f}", end="")
 
 
+def add_tables_on(load, new_nodes):
+    """The existing replicas are too small to be moved. Autoadmin may find a node one poll after `tercet nodes` lists it."""
+    def add_and_check():
+        load.add_tables(4)
+        return all(metric(container, "tercet_storage_replicas") > 0 for container in new_nodes)
+
+    wait_for("each new node has a replica", 10, add_and_check)
+    wait_for_work(new_nodes, "tercet_storage_applied_total", 30)
+
+
 @pytest.mark.parametrize("service, work, at_least", [
     ("router", "tercet_router_requests_total", 50),
     ("memds-a", "tercet_memds_lookups_total", 50),
@@ -88,12 +98,9 @@ def test_storage(cluster, load):
         grow(cluster, service)
     for zone in "abc":
         cluster.scale_storage(zone, 3)
-    # The existing replicas are too small to be moved. Autoadmin may not know the last nodes until the second batch.
-    for _ in range(2):
-        load.add_tables(6)
+    add_tables_on(load, [container for zone in "abc" for container in cluster.containers(f"storage-{zone}")[1:]])
     for zone in "abc":
         check_status_sees(cluster, f"storage-{zone}", 3)
-        wait_for_work(cluster.containers(f"storage-{zone}")[1:], "tercet_storage_applied_total", 30)
     check_no_restarts(cluster)
 
     cluster.compose("up", "-d")  # resets the other services to one instance, but must not remove a storage node
@@ -110,8 +117,7 @@ def test_storage_with_plain_scale(cluster, load):
     """A drained node's number can be used again, and one zone survives --scale without a drain."""
     cluster.scale("storage-a", 2)
     wait_for("the new node joins", 120, lambda: "storage-a-2" in cluster.healthy_nodes())
-    load.add_tables(4)
-    wait_for_work(cluster.containers("storage-a")[1:], "tercet_storage_applied_total", 30)
+    add_tables_on(load, cluster.containers("storage-a")[1:])
     cluster.scale("storage-a", 1)
     status = cluster.tercet("status", check=False)
     assert status.returncode == 1 and re.search("storage-a[-_]2.* does not respond", status.stdout), status.stdout
