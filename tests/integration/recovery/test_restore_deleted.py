@@ -13,8 +13,8 @@ def test_a_table_deleted_while_a_node_is_down_needs_no_consent(request):
     def newest_point():
         return max(int(p.name) for p in cluster.data.glob("archive/moments/0*"))
 
-    def replicas(table):
-        return [r for node in ("storage-a", "storage-b") for r in cluster.status(node)["replicas"] if r["table"] == table]
+    def replicas():
+        return [r for node in ("storage-a", "storage-b") for r in cluster.status(node)["replicas"]]
 
     for cluster in start(request, env=QUICK):
         db = cluster.client()
@@ -23,14 +23,16 @@ def test_a_table_deleted_while_a_node_is_down_needs_no_consent(request):
         cluster.kill("storage-c")
         wait_for_restore_point(cluster.data / "archive")
         os.kill(cluster.pid("scrubber-a"), signal.SIGSTOP)  # so that it has a newer point to record after the deletion
-        stopped_ms = time.time() * 1000  # it may still record a point that it computed before this
-        for key in "abc":
-            write(db, "orders", [key])
-            wait_for("the archive to advance", 60, lambda: not unarchived(replicas("orders")))
+        write(db, "orders", ["late"])
+        # A write after the restore point would prove that the log is complete. Any group's unarchived entry holds that point back.
+        written_ms = time.time() * 1000
+        time.sleep(0.01)
+        goals = {r["gid"]: r["last"] for r in sorted(replicas(), key=lambda r: r["last"])}
+        wait_for("all groups to be archived", 60, lambda goals=goals: not unarchived(replicas(), goals))
         cluster.kill("archiver-a")
         db.delete_table(TableName="orders")
-        wait_for("the replicas to be removed", 60, lambda: not replicas("orders"))
-        before = max(stopped_ms, newest_point())
+        wait_for("the replicas to be removed", 60, lambda: not any(r["table"] == "orders" for r in replicas()))
+        before = max(written_ms, newest_point())
         os.kill(cluster.pid("scrubber-a"), signal.SIGCONT)
         wait_for("another restore point", 30, lambda before=before: newest_point() > before)
         lose_everything(cluster)
