@@ -77,9 +77,12 @@ TC_MUST_USE tc_err versions__confirm(struct objstore *o, const struct held_ring 
 /* Like versions__confirm, but with one request, which does not look for a later version. */
 TC_MUST_USE tc_err versions__confirm_stored(struct objstore *o, const struct held_ring *held);
 /* Store the copies of a version that are missing or damaged, and add them to *ret_written.
- *   Errors   TC_EEXISTS  another writer has stored or superseded this version */
+ *   Errors   TC_EEXISTS  another writer has stored or superseded this version, or another ring */
 TC_MUST_USE tc_err versions__store(struct objstore *o, uint64_t version, struct tc_slice stored,
                                    uint32_t *ret_written);
+/* Store version 1 of a new ring.
+ *   Errors   TC_EEXISTS  another writer has stored a ring, or is about to */
+TC_MUST_USE tc_err versions__store_first(struct objstore *o, struct tc_slice stored);
 /* Count, or erase, the copies of the versions before first_kept. */
 TC_MUST_USE tc_err versions__count_outdated(struct objstore *o, uint64_t first_kept,
                                             uint32_t *ret_count);

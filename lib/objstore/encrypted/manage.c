@@ -111,7 +111,9 @@ static tc_err store_version(struct encrypted_store *e, struct ring_record record
     }
     if (err == TC_OK) {
         ring_record_encode(&record, ring, e->keys->random, &stored);
-        err = versions__store(e->inner, record.version, tc_buf_slice(&stored), &written);
+        err = record.version == 1
+                  ? versions__store_first(e->inner, tc_buf_slice(&stored))
+                  : versions__store(e->inner, record.version, tc_buf_slice(&stored), &written);
     }
     tc_buf_deinit(&wrapped);
     tc_buf_deinit(&stored);

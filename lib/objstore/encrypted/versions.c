@@ -145,6 +145,22 @@ static tc_err replace_damaged(struct objstore *o, uint64_t version, const char *
     return overwrite_copy(o, name, stored);
 }
 
+/* If the archive was lost, another process may be creating version 1 of a new ring. A later version
+ * of the old ring would hide that one, so its writer competes for the name of version 1 too. */
+static tc_err exclude_other_ring(struct objstore *o, struct tc_slice stored) {
+    char name[NAME_BYTES];
+    struct ring_record ours;
+    struct stored_ring newest = {0};
+    TC_TRY(ring_record_decode(stored, &ours));
+    tc_err err = objstore_put(o, name_of(1, 0, name), TC_SLICE_LIT(""));
+    if (err == TC_OK || err == TC_EEXISTS)
+        err = versions__find_newest(o, &newest);
+    if (err == TC_OK && newest.stored.len > 0 && newest.record.ring_id != ours.ring_id)
+        err = TC_EEXISTS;
+    tc_buf_deinit(&newest.stored);
+    return err;
+}
+
 tc_err versions__store(struct objstore *o, uint64_t version, struct tc_slice stored,
                        uint32_t *ret_written) {
     char name[NAME_BYTES];
@@ -154,6 +170,8 @@ tc_err versions__store(struct objstore *o, uint64_t version, struct tc_slice sto
         if (!is_lost(found[copy]))
             TC_TRY(found[copy]);
     }
+    if (version > 1 && found[0] == TC_ENOTFOUND && found[1] == TC_ENOTFOUND)
+        TC_TRY(exclude_other_ring(o, stored));
     for (size_t copy = 0; copy < RING_COPIES; copy++) {
         if (found[copy] == TC_ENOTFOUND)
             TC_TRY(objstore_put(o, name_of(version, copy, name), stored));
@@ -162,6 +180,14 @@ tc_err versions__store(struct objstore *o, uint64_t version, struct tc_slice sto
         *ret_written += found[copy] != TC_OK;
     }
     return TC_OK;
+}
+
+/* An empty object under the first name is another ring's claim, and must not be repaired. */
+tc_err versions__store_first(struct objstore *o, struct tc_slice stored) {
+    char name[NAME_BYTES];
+    uint32_t written = 0;
+    TC_TRY(objstore_put(o, name_of(1, 0, name), stored));
+    return versions__store(o, 1, stored, &written);
 }
 
 /* ---- outdated versions */

@@ -271,6 +271,57 @@ static void test_a_put_in_progress_leaves_no_object_with_a_lost_key(void **state
     interrupt_each_step_of_a_put(replace_archive_during_put);
 }
 
+/* After a loss, a scrubber holds version 3 of the old ring, and a new archiver holds none. */
+static struct objstore *survivor, *newcomer;
+static tc_err survivor_err, newcomer_err;
+
+static void survivor_puts(void) {
+    survivor_err = put_text(survivor, B, "b");
+}
+
+static void survivor_repairs(void) {
+    uint32_t rewritten = 0;
+    TC_IGNORE(objstore_encryption_repair(survivor, &rewritten));
+}
+
+static void newcomer_puts(void) {
+    newcomer_err = put_text(newcomer, A, "new");
+}
+
+static void lose_rotated_archive(void) {
+    const char *const keys[] = {RING(2), RING_COPY(2), RING(3), RING_COPY(3)};
+    survivor = begin_encrypted(1);
+    OK(objstore_encryption_rotate(survivor));
+    OK(objstore_encryption_rotate(survivor));
+    lose_archive();
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        OK(objstore_remove(world.raw, keys[i]));
+    newcomer = world_archiver(OLD_KEY);
+    survivor_err = newcomer_err = TC_EPENDING;
+}
+
+static void test_a_lost_ring_and_a_new_one_are_never_both_used(void **state) {
+    (void)state;
+    void (*const races[][2])(void) = {{survivor_puts, newcomer_puts},
+                                      {survivor_repairs, newcomer_puts},
+                                      {newcomer_puts, survivor_puts}};
+    for (size_t i = 0; i < sizeof races / sizeof *races; i++) {
+        bool was_interrupted = true;
+        for (unsigned calls = 0; was_interrupted; calls++) {
+            lose_rotated_archive();
+            world_interrupt(calls, races[i][1]);
+            races[i][0]();
+            was_interrupted = world_was_interrupted();
+            if (survivor_err != TC_OK)
+                OK(put_text(survivor, B, "b"));
+            if (newcomer_err != TC_OK)
+                OK(put_text(newcomer, A, "new"));
+            expect_text(world_process(OLD_KEY), A, "new");
+            expect_text(world_thread(), B, "b");
+        }
+    }
+}
+
 static void test_a_foreign_key_differs_from_an_unavailable_one(void **state) {
     (void)state;
     struct objstore *reader = begin_encrypted(1);
@@ -368,6 +419,7 @@ int main(void) {
         cmocka_unit_test(test_an_emptied_archive_gets_a_new_ring),
         cmocka_unit_test(test_a_put_notices_a_loss_during_its_lease),
         cmocka_unit_test(test_a_put_in_progress_leaves_no_object_with_a_lost_key),
+        cmocka_unit_test(test_a_lost_ring_and_a_new_one_are_never_both_used),
         cmocka_unit_test(test_a_foreign_key_differs_from_an_unavailable_one),
         cmocka_unit_test(test_a_rewrap_survives_every_crash),
         cmocka_unit_test(test_two_archivers_agree_on_one_ring),
