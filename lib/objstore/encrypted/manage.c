@@ -49,8 +49,10 @@ static tc_err repair_newest(struct encrypted_store *e, uint32_t *ret_rewritten) 
         return TC_OK;
     if (versions__confirm(e->inner, held) != TC_OK)
         TC_TRY(walk__sample(e->inner, &sample));
-    if (!sample.exists)
-        return TC_OK; /* an emptied archive stays empty, so that another cluster can use it */
+    /* An emptied archive stays empty, so that another cluster can use it. Once version 1 has been
+     * claimed, no other ring can be created, so this one must be stored. */
+    if (!sample.exists && versions__confirm(e->inner, /* held= */ NULL) != TC_ESTALE)
+        return TC_OK;
     TC_TRY(versions__store(e->inner, held->record.version, tc_buf_slice(&held->stored),
                            ret_rewritten));
     return versions__erase_outdated(e->inner, held->record.first_kept);

@@ -322,6 +322,16 @@ static void test_a_lost_ring_and_a_new_one_are_never_both_used(void **state) {
     }
 }
 
+static void test_a_repair_finishes_a_claim_on_an_empty_archive(void **state) {
+    (void)state;
+    lose_rotated_archive();
+    OK(put_text(world.raw, RING(1), "")); /* the survivor's next request has failed */
+    FAILS(put_text(newcomer, A, "new"), TC_EKEY);
+    survivor_repairs();
+    OK(put_text(newcomer, A, "new"));
+    expect_text(survivor, A, "new");
+}
+
 static void test_a_foreign_key_differs_from_an_unavailable_one(void **state) {
     (void)state;
     struct objstore *reader = begin_encrypted(1);
@@ -420,6 +430,7 @@ int main(void) {
         cmocka_unit_test(test_a_put_notices_a_loss_during_its_lease),
         cmocka_unit_test(test_a_put_in_progress_leaves_no_object_with_a_lost_key),
         cmocka_unit_test(test_a_lost_ring_and_a_new_one_are_never_both_used),
+        cmocka_unit_test(test_a_repair_finishes_a_claim_on_an_empty_archive),
         cmocka_unit_test(test_a_foreign_key_differs_from_an_unavailable_one),
         cmocka_unit_test(test_a_rewrap_survives_every_crash),
         cmocka_unit_test(test_two_archivers_agree_on_one_ring),
