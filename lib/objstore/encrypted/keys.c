@@ -171,6 +171,20 @@ static tc_err check_ringless(struct encrypted_store *e, const struct held_ring *
                            "the archive is encrypted, but its key ring is missing; " RESTORE_IT);
 }
 
+/* In an archive without data, version 1 is the claim of a writer that has not stored its ring. */
+static tc_err report_lost_version(struct encrypted_store *e, uint64_t version) {
+    struct data_sample sample = {.exists = true};
+    if (version == 1)
+        TC_TRY(walk__sample(e->inner, &sample));
+    if (!sample.exists)
+        return encrypted__fail(e, TC_EKEY,
+                               "the archive has no data and an unfinished key ring; if this lasts "
+                               "for more than five minutes, move keys/ and keys-copy/ away");
+    return encrypted__fail(
+        e, TC_EKEY, "the archive's key ring has no intact copy of version %" PRIu64 "; " RESTORE_IT,
+        version);
+}
+
 tc_err keys__find_stored(struct encrypted_store *e, const struct held_ring *held,
                          struct stored_ring *ret) {
     tc_err err = versions__find_newest(e->inner, ret);
@@ -179,10 +193,7 @@ tc_err keys__find_stored(struct encrypted_store *e, const struct held_ring *held
     if (err == TC_EUNSUPPORTED)
         return encrypted__fail(e, TC_EKEY, "the archive's key ring needs a later release");
     if (err == TC_OK && ret->stored.len == 0 && ret->version > (held ? held->record.version : 0))
-        return encrypted__fail(e, TC_EKEY,
-                               "the archive's key ring has no intact copy of version %" PRIu64
-                               "; " RESTORE_IT,
-                               ret->version);
+        return report_lost_version(e, ret->version);
     return err;
 }
 

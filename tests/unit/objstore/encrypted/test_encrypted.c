@@ -3,17 +3,6 @@
 
 #include "base/crc32c.h"
 
-#define A "groups/1/a"
-#define B "groups/1/b"
-
-/* Return the archiver of a new, encrypted archive that has the object A. */
-static struct objstore *begin_encrypted(uint64_t seed) {
-    world_reset(seed);
-    struct objstore *o = world_archiver(OLD_KEY);
-    OK(put_text(o, A, "banana"));
-    return o;
-}
-
 /* Store bytes with a valid checksum, as an accident never would. */
 static void forge(const char *key, const char *checked_name, struct tc_buf *stored) {
     stored->len -= sizeof(uint32_t);
@@ -199,158 +188,6 @@ static void test_the_ring_is_repaired(void **state) {
     expect_text(world_process(OLD_KEY), A, "banana");
 }
 
-static void test_an_emptied_archive_gets_a_new_ring(void **state) {
-    (void)state;
-    struct objstore *scrubber = begin_encrypted(1);
-    uint32_t rewritten = 0;
-    OK(objstore_remove(world.raw, A));
-    OK(objstore_remove(world.raw, RING(1)));
-    OK(objstore_remove(world.raw, RING_COPY(1)));
-    OK(objstore_encryption_repair(scrubber, &rewritten));
-    assert_int_equal(rewritten, 0);
-    struct objstore *archiver = world_archiver(OLD_KEY);
-    OK(put_text(archiver, A, "new"));
-    OK(put_text(scrubber, B, "b"));
-    expect_text(scrubber, A, "new");
-    expect_text(archiver, B, "b");
-}
-
-static void lose_archive(void) {
-    const char *const keys[] = {A, B, RING(1), RING_COPY(1)};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        OK(objstore_remove(world.raw, keys[i]));
-}
-
-static void replace_archive(void) {
-    lose_archive();
-    OK(put_text(world_archiver(OLD_KEY), A, "new"));
-}
-
-static void test_a_put_notices_a_loss_during_its_lease(void **state) {
-    (void)state;
-    void (*const losses[])(void) = {lose_archive, replace_archive};
-    for (size_t i = 0; i < sizeof losses / sizeof *losses; i++) {
-        struct objstore *writer = begin_encrypted(1);
-        losses[i]();
-        OK(put_text(writer, B, "b"));
-        expect_text(world_process(OLD_KEY), B, "b");
-    }
-}
-
-static bool is_put_lost; /* it had arrived in the old archive */
-
-static void replace_archive_during_put(void) {
-    is_put_lost = try_get(world.raw, B) == TC_OK;
-    replace_archive();
-}
-
-static void replace_archive_slowly(void) {
-    replace_archive_during_put();
-    world_wait(OBJSTORE_KEYS_LEASE_MS);
-}
-
-static void interrupt_each_step_of_a_put(void (*replace)(void)) {
-    for (unsigned calls = 0;; calls++) {
-        struct objstore *writer = begin_encrypted(calls);
-        world_interrupt(calls, replace);
-        const tc_err err = put_text(writer, B, "b");
-        if (!world_was_interrupted())
-            break;
-        if (err != TC_OK)
-            OK(put_text(writer, B, "b"));
-        if (err == TC_OK && is_put_lost)
-            FAILS(try_get(world.raw, B), TC_ENOTFOUND);
-        else
-            expect_text(world_process(OLD_KEY), B, "b");
-    }
-}
-
-static void test_a_put_in_progress_leaves_no_object_with_a_lost_key(void **state) {
-    (void)state;
-    interrupt_each_step_of_a_put(replace_archive_slowly);
-    interrupt_each_step_of_a_put(replace_archive_during_put);
-}
-
-/* After a loss, a scrubber holds version 3 of the old ring, and a new archiver holds none. */
-static struct objstore *survivor, *newcomer;
-static tc_err survivor_err, newcomer_err;
-
-static void survivor_puts(void) {
-    survivor_err = put_text(survivor, B, "b");
-}
-
-static void survivor_repairs(void) {
-    uint32_t rewritten = 0;
-    TC_IGNORE(objstore_encryption_repair(survivor, &rewritten));
-}
-
-static void newcomer_puts(void) {
-    newcomer_err = put_text(newcomer, A, "new");
-}
-
-static void lose_rotated_archive(void) {
-    const char *const keys[] = {RING(2), RING_COPY(2), RING(3), RING_COPY(3)};
-    survivor = begin_encrypted(1);
-    OK(objstore_encryption_rotate(survivor));
-    OK(objstore_encryption_rotate(survivor));
-    lose_archive();
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        OK(objstore_remove(world.raw, keys[i]));
-    newcomer = world_archiver(OLD_KEY);
-    survivor_err = newcomer_err = TC_EPENDING;
-}
-
-static void test_a_lost_ring_and_a_new_one_are_never_both_used(void **state) {
-    (void)state;
-    void (*const races[][2])(void) = {{survivor_puts, newcomer_puts},
-                                      {survivor_repairs, newcomer_puts},
-                                      {newcomer_puts, survivor_puts}};
-    for (size_t i = 0; i < sizeof races / sizeof *races; i++) {
-        bool was_interrupted = true;
-        for (unsigned calls = 0; was_interrupted; calls++) {
-            lose_rotated_archive();
-            world_interrupt(calls, races[i][1]);
-            races[i][0]();
-            was_interrupted = world_was_interrupted();
-            if (survivor_err != TC_OK)
-                OK(put_text(survivor, B, "b"));
-            if (newcomer_err != TC_OK)
-                OK(put_text(newcomer, A, "new"));
-            expect_text(world_process(OLD_KEY), A, "new");
-            expect_text(world_thread(), B, "b");
-        }
-    }
-}
-
-static void test_a_repair_finishes_a_claim_on_an_empty_archive(void **state) {
-    (void)state;
-    lose_rotated_archive();
-    OK(put_text(world.raw, RING(1), "")); /* the survivor's next request has failed */
-    FAILS(put_text(newcomer, A, "new"), TC_EKEY);
-    survivor_repairs();
-    OK(put_text(newcomer, A, "new"));
-    expect_text(survivor, A, "new");
-}
-
-static void test_a_foreign_key_differs_from_an_unavailable_one(void **state) {
-    (void)state;
-    struct objstore *reader = begin_encrypted(1);
-    struct tc_buf stray = {0};
-    OK(objstore_encrypt_bytes(reader, B, TC_SLICE_LIT("b"), &stray));
-    replace_archive();
-    OK(objstore_put(world.raw, B, tc_buf_slice(&stray)));
-    expect_text(reader, A, "new");
-    FAILS(try_get(reader, B), TC_EKEY);
-    assert_true(objstore_met_foreign_key(reader));
-
-    OK(objstore_encryption_rotate(world_process(OLD_KEY)));
-    OK(put_text(world_thread(), "groups/c", "c"));
-    world.key_service_is_down = true;
-    FAILS(try_get(reader, "groups/c"), TC_EKEY);
-    assert_false(objstore_met_foreign_key(reader));
-    tc_buf_deinit(&stray);
-}
-
 static void expect_only_the_new_key(void) {
     const struct objstore_encryption_status status = current_status();
     assert_true(status.outdated_copies == 0 && status.lost_copies == 0);
@@ -426,17 +263,12 @@ int main(void) {
         cmocka_unit_test(test_readers_and_writers_follow_a_rotation),
         cmocka_unit_test(test_a_writer_outlives_the_key_service),
         cmocka_unit_test(test_the_ring_is_repaired),
-        cmocka_unit_test(test_an_emptied_archive_gets_a_new_ring),
-        cmocka_unit_test(test_a_put_notices_a_loss_during_its_lease),
-        cmocka_unit_test(test_a_put_in_progress_leaves_no_object_with_a_lost_key),
-        cmocka_unit_test(test_a_lost_ring_and_a_new_one_are_never_both_used),
-        cmocka_unit_test(test_a_repair_finishes_a_claim_on_an_empty_archive),
-        cmocka_unit_test(test_a_foreign_key_differs_from_an_unavailable_one),
         cmocka_unit_test(test_a_rewrap_survives_every_crash),
         cmocka_unit_test(test_two_archivers_agree_on_one_ring),
         cmocka_unit_test(test_concurrent_changes_drop_no_generation),
     };
-    int failed = cmocka_run_group_tests(tests, NULL, NULL) + migration_tests() + thread_tests();
+    int failed = cmocka_run_group_tests(tests, NULL, NULL) + loss_tests() + migration_tests() +
+                 thread_tests();
     world_end();
     return failed;
 }

@@ -73,6 +73,7 @@ void world_end(void) {
     crypto_root_free(w.roots[OLD_KEY]);
     crypto_root_free(w.roots[NEW_KEY]);
     objstore_free(world.raw);
+    objstore_free(world.raw_copy);
     if (world.disk)
         sim_fs_free(world.disk);
     memset(&w, 0, sizeof w);
@@ -90,6 +91,8 @@ void world_reset(uint64_t seed) {
     fs->ops = &w.interrupting_ops;
     OK(tc_fs_mkdir(fs, "a"));
     OK(objstore_dir_new(fs, "a", &world.raw));
+    OK(tc_fs_mkdir(fs, "copy"));
+    OK(objstore_dir_new(fs, "copy", &world.raw_copy));
     sim_clock_init(&w.clock, 0, 0);
     crypto_random_seeded(&w.random, seed);
     w.roots[OLD_KEY] = crypto_root_seeded(1);
@@ -100,21 +103,40 @@ void world_reset(uint64_t seed) {
     w.roots[OLD_KEY]->keys[0]->unwrap = counted_unwrap;
 }
 
-struct objstore *world_thread(void) {
+static struct objstore *start_thread(const char *directory) {
     struct objstore *inner = NULL;
     assert_true(w.store_count + 1 < STORES_MAX);
-    OK(objstore_dir_open(sim_fs_fs(world.disk), "a", w.store_count + 1, &inner));
+    OK(objstore_dir_open(sim_fs_fs(world.disk), directory, w.store_count + 1, &inner));
     return w.stores[w.store_count++] = objstore_encrypted_new(inner, w.keys[w.key_count - 1]);
 }
 
-struct objstore *world_process(enum root_choice root) {
+static struct objstore *start_process(enum root_choice root, const char *directory) {
     w.keys[w.key_count++] = objstore_keys_new(w.roots[root], &w.random.random, &w.clock.clock);
-    return world_thread();
+    return start_thread(directory);
+}
+
+struct objstore *world_thread(void) {
+    return start_thread("a");
+}
+
+struct objstore *world_process(enum root_choice root) {
+    return start_process(root, "a");
+}
+
+struct objstore *world_copy_process(enum root_choice root) {
+    return start_process(root, "copy");
 }
 
 struct objstore *world_archiver(enum root_choice root) {
     struct objstore *o = world_process(root);
     OK(objstore_require_encryption(o, OBJSTORE_ENCRYPTION_REQUIRED));
+    return o;
+}
+
+struct objstore *begin_encrypted(uint64_t seed) {
+    world_reset(seed);
+    struct objstore *o = world_archiver(OLD_KEY);
+    OK(put_text(o, A, "banana"));
     return o;
 }
 

@@ -16,6 +16,8 @@
 #define FAILS(expr, err) assert_int_equal((expr), (err))
 #define RING(n)          "keys/0000000000000000000" #n
 #define RING_COPY(n)     "keys-copy/0000000000000000000" #n
+#define A                "groups/1/a"
+#define B                "groups/1/b"
 
 enum root_choice {
     NO_KEY,
@@ -27,8 +29,9 @@ enum root_choice {
 
 struct world {
     struct sim_fs *disk;
-    struct objstore *raw; /* the stored bytes */
-    unsigned unwraps;     /* calls of the old key */
+    struct objstore *raw;      /* the stored bytes */
+    struct objstore *raw_copy; /* the same for the off-site copy */
+    unsigned unwraps;          /* calls of the old key */
     bool key_service_is_down;
 };
 
@@ -42,6 +45,10 @@ struct objstore *world_process(enum root_choice root);
 struct objstore *world_thread(void);
 /* Start a process that requires encryption. */
 struct objstore *world_archiver(enum root_choice root);
+/* Start a process that uses the off-site copy, which is on the same disk. */
+struct objstore *world_copy_process(enum root_choice root);
+/* Begin again, and return the archiver of a new, encrypted archive that has the object A. */
+struct objstore *begin_encrypted(uint64_t seed);
 void world_wait(uint32_t ms);
 /* Call `other` once, after this many further file system calls. */
 void world_interrupt(unsigned calls, void (*other)(void));
@@ -56,6 +63,7 @@ uint32_t generation_of(const char *key);
 struct objstore_encryption_status current_status(void);
 tc_err enable_and_migrate(struct objstore *o);
 
+int loss_tests(void);
 int migration_tests(void);
 int thread_tests(void);
 
