@@ -23,14 +23,11 @@ static bool has_successors(const struct plan_snapshot *s, uint64_t group_id) {
     return false;
 }
 
-static bool is_listed(const struct plan_table *t, uint64_t group_id) {
-    return plan__is_among(t->group_ids, t->group_id_count, group_id);
-}
-
 /* Return true for a new group that has not replaced its parent in the table's record yet. */
 static bool is_new(const struct plan_snapshot *s, const struct plan_table *t, uint64_t group_id) {
     for (uint32_t i = 0; i < s->replica_count; i++)
-        if (s->replicas[i].group_id == group_id && is_listed(t, s->replicas[i].parent_group_id))
+        if (s->replicas[i].group_id == group_id &&
+            plan__is_among(t->group_ids, t->group_id_count, s->replicas[i].parent_group_id))
             return true;
     return false;
 }
@@ -43,7 +40,7 @@ static enum close_wait wait_for_group(const struct plan_snapshot *s, const struc
             return WAIT_UNLIMITED;
         return !plan__has_current_schema(t, g) || g->txn_unarchived ? WAIT_LIMITED : WAIT_NONE;
     }
-    const bool listed = is_listed(t, group_id);
+    const bool listed = plan__is_among(t->group_ids, t->group_id_count, group_id);
     if (has_successors(s, group_id) || (!listed && !is_new(s, t, group_id)) ||
         plan__any_lost(s, &group_id, 1))
         return WAIT_NONE;
