@@ -179,7 +179,8 @@ static tc_err report_lost_version(struct encrypted_store *e, uint64_t version) {
     if (!sample.exists)
         return encrypted__fail(e, TC_EKEY,
                                "the archive has no data and an unfinished key ring; if this lasts "
-                               "for more than five minutes, move keys/ and keys-copy/ away");
+                               "for more than five minutes, move the empty object "
+                               "keys/00000000000000000001 out of the archive");
     return encrypted__fail(
         e, TC_EKEY, "the archive's key ring has no intact copy of version %" PRIu64 "; " RESTORE_IT,
         version);

@@ -157,8 +157,7 @@ static void test_the_error_names_the_remedy_for_an_abandoned_claim(void **state)
     lose_rotated_archive();
     OK(put_text(world.raw, RING(1), ""));
     FAILS(put_text(newcomer, A, "new"), TC_EKEY);
-    assert_non_null(
-        strstr(objstore_error_text(newcomer, TC_EKEY), "move keys/ and keys-copy/ away"));
+    assert_non_null(strstr(objstore_error_text(newcomer, TC_EKEY), "empty object " RING(1)));
     OK(objstore_remove(world.raw, RING(1)));
     OK(put_text(newcomer, A, "new"));
 
