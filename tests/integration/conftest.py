@@ -203,8 +203,8 @@ class Cluster:
     def client(self, router=0, service="dynamodb", **config):
         options = {"retries": {"mode": "standard", "max_attempts": 10}, "read_timeout": 15, "connect_timeout": 3}
         options.update(config)
-        return boto3.client(service, endpoint_url=self.endpoints[router], region_name=self.name, aws_access_key_id=KEY,
-                            aws_secret_access_key=SECRET, config=botocore.config.Config(**options))
+        return resend_transactions(boto3.client(service, endpoint_url=self.endpoints[router], region_name=self.name, aws_access_key_id=KEY,
+                                                aws_secret_access_key=SECRET, config=botocore.config.Config(**options)))
 
     def logs(self, lines=15):
         out = []
@@ -212,6 +212,18 @@ class Cluster:
             tail = log.read_text(errors="replace").splitlines()[-lines:]
             out.append(f"--- {log.name}\n" + "\n".join(tail))
         return "\n".join(out)
+
+
+def resend_transactions(client):
+    """Resend a transaction after TransactionInProgressException, even if the client retries nothing else.
+
+    A slow transaction gets that response if its leader changes, and autoadmin may move a leader during any test."""
+    def delay(response, attempts, **_):
+        is_in_progress = response and response[1].get("Error", {}).get("Code") == "TransactionInProgressException"
+        return 0.05 if is_in_progress and attempts < 3 else None
+
+    client.meta.events.register("needs-retry.dynamodb", delay)
+    return client
 
 
 def commit_indexes(replicas):

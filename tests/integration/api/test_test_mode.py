@@ -16,7 +16,7 @@ import botocore.config
 import pytest
 from botocore.exceptions import ClientError
 
-from conftest import BIN, KEY, REGION, SANITIZER_ENV, SECRET, http_get, start
+from conftest import BIN, KEY, REGION, SANITIZER_ENV, SECRET, http_get, resend_transactions, start
 from test_vector_tables import point, vector, vector_index
 from waiting import wait_for
 
@@ -32,8 +32,8 @@ def mode(request):
 
 
 def client(cluster, service="dynamodb", key="fakeMyKeyId", secret="fakeSecretAccessKey", **more):
-    return boto3.client(service, REGION, endpoint_url=cluster.endpoints[0], aws_access_key_id=key, aws_secret_access_key=secret,
-                        config=botocore.config.Config(retries={"total_max_attempts": 1}), **more)
+    return resend_transactions(boto3.client(service, REGION, endpoint_url=cluster.endpoints[0], aws_access_key_id=key, aws_secret_access_key=secret,
+                                            config=botocore.config.Config(retries={"total_max_attempts": 1}), **more))
 
 
 def post(cluster, name, body):
