@@ -80,7 +80,8 @@ def test_only_a_stream_keeps_the_log_from_being_trimmed(trimming):
         trimming.scrub()
         return not any(group.glob("manifest/*"))
 
-    first = wait_for("archived writes", 90, lambda: len(names := write_and_scrub()) > 2 and names)
+    first = set()  # each scrub also trims, so the archive may never have three segments at once
+    wait_for("archived writes", 90, lambda: first.update(write_and_scrub()) or len(first) > 2)
     wait_for("the table without a stream to be trimmed", 90, lambda: not first & write_and_scrub())
     keys.append("just before the deletion")
     write(db, "captured", keys[-1:])
