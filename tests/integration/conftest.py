@@ -243,6 +243,14 @@ def unarchived(replicas, goals=None):
     return [r for r in replicas if r["archived"] < goals.get(r["gid"], 0)]
 
 
+def put_all(db, table, items):
+    """Write the items in batches, and resend those that a busy node leaves unprocessed."""
+    for first in range(0, len(items), 25):
+        requests = {table: [{"PutRequest": {"Item": item}} for item in items[first:first + 25]]}
+        while requests:
+            requests = db.batch_write_item(RequestItems=requests)["UnprocessedItems"]
+
+
 def count_rows(db, table, index=None):
     """Count the rows with a new paginator. One that is iterated again starts at its last page."""
     pages = db.get_paginator("scan").paginate(TableName=table, Select="COUNT", **({"IndexName": index} if index else {"ConsistentRead": True}))

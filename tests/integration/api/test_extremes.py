@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from conftest import count_rows, make_table, start
+from conftest import count_rows, make_table, put_all, start
 from test_split import orders
 from waiting import wait_for
 
@@ -97,7 +97,7 @@ def test_small_updates_of_large_items_lose_nothing(roomy):
     db = roomy.client()
     first, table = make_table(db, "first"), make_table(db, "large")
     keys = [{"pk": {"S": str(n)}} for n in range(24)]
-    db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": k | {"v": {"S": "x" * 400_000}}}} for k in keys]})
+    put_all(db, table, [k | {"v": {"S": "x" * 400_000}} for k in keys])
     update = {"TableName": table, "UpdateExpression": "ADD n :n", "ExpressionAttributeValues": {":n": {"N": "1"}}}
     db.transact_write_items(TransactItems=[{"Put": {"TableName": first, "Item": keys[0]}}] + [{"Update": update | {"Key": k}} for k in keys])
     assert [(i["n"]["N"], len(i["v"]["S"])) for i in scan(db, table)] == [("1", 400_000)] * 24

@@ -7,7 +7,7 @@ import time
 import pytest
 from botocore.exceptions import ClientError
 
-from conftest import make_table, wait_for
+from conftest import make_table, put_all, wait_for
 from workload import Crew
 
 UNITS = {"ReadCapacityUnits": 1000, "WriteCapacityUnits": 1000}
@@ -236,9 +236,7 @@ def equal_to_table(db, table, name):
 def test_index_is_added_under_load_and_equals_its_table(cluster):
     db = cluster.client()
     table = make_table(db, "ix-live", sort="S")
-    for start in range(0, 2000, 25):
-        db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": {"pk": {"S": f"old{n}"}, "sk": {"S": "x"}, "color": {"S": f"c{n % 9}"}, "n": {"N": str(n)}}}}
-                                                  for n in range(start, start + 25)]})
+    put_all(db, table, [{"pk": {"S": f"old{n}"}, "sk": {"S": "x"}, "color": {"S": f"c{n % 9}"}, "n": {"N": str(n)}} for n in range(2000)])
     db.put_item(TableName=table, Item={"pk": {"S": "odd"}, "sk": {"S": "x"}, "color": {"N": "7"}, "n": {"N": "1"}})  # cannot stand in the index: skipped
     seen = set()
     with Writers(cluster, table) as writers:
@@ -299,9 +297,7 @@ def split_some(cluster, name, count, gone=()):
 def test_groups_are_split_while_an_index_is_made(own_cluster):
     cluster, db = own_cluster, own_cluster.client()
     table = make_table(db, "ix-split", sort="S")
-    for start in range(0, 1500, 25):
-        db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": {"pk": {"S": f"old{n}"}, "sk": {"S": "x"}, "color": {"S": f"c{n % 9}"}, "n": {"N": str(n)}}}}
-                                                  for n in range(start, start + 25)]})
+    put_all(db, table, [{"pk": {"S": f"old{n}"}, "sk": {"S": "x"}, "color": {"S": f"c{n % 9}"}, "n": {"N": str(n)}} for n in range(1500)])
     with Writers(cluster, table) as writers:
         before = split_some(cluster, table, 1)
         create = {"Create": index("by-color", keys("color", sort=["n"]))}
@@ -323,8 +319,7 @@ def test_an_active_index_is_whole_for_every_reader(cluster):
     """Also for those whom a follower answers that has just taken its rows."""
     db = [cluster.client(router=r) for r in (0, 1)]
     table = make_table(db[0], "ix-whole")
-    for start in range(0, 1000, 25):
-        db[0].batch_write_item(RequestItems={table: [{"PutRequest": {"Item": {"pk": {"S": str(n)}, "a": {"S": "x"}}}} for n in range(start, start + 25)]})
+    put_all(db[0], table, [{"pk": {"S": str(n)}, "a": {"S": "x"}} for n in range(1000)])
     for i in range(3):
         db[0].update_table(TableName=table, AttributeDefinitions=attributes(a="S", pk="S"),
                            GlobalSecondaryIndexUpdates=[{"Create": index(f"by-a{i}", keys("a", sort=["pk"]))}])

@@ -6,7 +6,7 @@ import urllib.error
 
 import pytest
 
-from conftest import commit_indexes, file_sizes, http_get, make_table, start, unarchived, wait_for
+from conftest import commit_indexes, file_sizes, http_get, make_table, put_all, start, unarchived, wait_for
 
 TIMERS = {"TERCET_BUNDLE_AGE_MS": "200ms", "TERCET_LOCK_ARCHIVE": "false"}
 PARTITIONS = 30
@@ -52,9 +52,7 @@ class Archivers:
 
     def write(self, table):
         """Write to every partition, and wait until the archive has the writes."""
-        db = self.cluster.client()
-        for batch in range(20):
-            db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": {"pk": {"S": f"{batch}-{i}"}}}} for i in range(25)]})
+        put_all(self.cluster.client(), table, [{"pk": {"S": f"{batch}-{i}"}} for batch in range(20) for i in range(25)])
         goals = commit_indexes(r for _, r in self.cluster.replicas(table))
         wait_for("the writes to be archived", 60, lambda: not unarchived([r for _, r in self.cluster.replicas(table)], goals))
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from conftest import Cluster, http_get, make_table, start, wait_for
+from conftest import Cluster, http_get, make_table, put_all, start, wait_for
 from waiting import let_time_pass
 
 TIMERS = {"TERCET_QUICK_INTERVAL_MS": "300ms", "TERCET_DEEP_INTERVAL_MS": "300ms", "TERCET_TAKEOVER_MS": "2s",
@@ -82,9 +82,7 @@ def groups_of(cluster: Cluster, table: str) -> set[int]:
 
 
 def put(db: Any, table: str, keys: range) -> None:
-    for first in keys[::25]:
-        batch = [{"PutRequest": {"Item": {"pk": {"S": f"key-{k}"}, "v": {"B": random_bytes(k)}}}} for k in range(first, min(first + 25, keys.stop))]
-        assert not db.batch_write_item(RequestItems={table: batch})["UnprocessedItems"]
+    put_all(db, table, [{"pk": {"S": f"key-{k}"}, "v": {"B": random_bytes(k)}} for k in keys])
 
 
 def random_bytes(seed: int) -> bytes:

@@ -12,7 +12,7 @@ from amazon.ion import simpleion
 from amazon.ion.core import IonType
 from amazon.ion.simple_types import IonPyList
 
-from conftest import make_table, start, wait_for
+from conftest import make_table, put_all, start, wait_for
 from s3.mock_s3 import BUCKET, KEY_ID, KMS_KEY, OWNER, SECRET, MockS3, etag
 from test_backup_api import creation, refused, switch
 from test_restore import ended, gap, scan
@@ -37,8 +37,7 @@ def cluster(request, store):
 def exportable(db, name, items, **more):
     """Create a table with point-in-time recovery, and return its ARN."""
     switch(db, make_table(db, name, **more), True)
-    for first in range(0, len(items), 25):
-        assert not db.batch_write_item(RequestItems={name: [{"PutRequest": {"Item": i}} for i in items[first:first + 25]]})["UnprocessedItems"]
+    put_all(db, name, items)
     return db.describe_table(TableName=name)["Table"]["TableArn"]
 
 

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from conftest import BIN, make_table, wait_for
+from conftest import BIN, make_table, put_all, wait_for
 from gate import Gate
 from s3.faults import Throttle
 from s3.mock_s3 import BUCKET, KEY_ID, SECRET, MockS3
@@ -25,11 +25,6 @@ ITEMS = [
 def scan(db, table):
     pages = db.get_paginator("scan").paginate(TableName=table, ConsistentRead=True)
     return sorted((i for page in pages for i in page["Items"]), key=lambda i: (i["pk"]["S"], i.get("sk", {}).get("S", "")))
-
-
-def put_all(db, table, items):
-    for i in range(0, len(items), 25):
-        db.batch_write_item(RequestItems={table: [{"PutRequest": {"Item": item}} for item in items[i:i + 25]]})
 
 
 def equal(items):

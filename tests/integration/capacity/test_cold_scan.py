@@ -3,7 +3,7 @@ import struct
 
 import pytest
 
-from conftest import BIN, start
+from conftest import BIN, put_all, start
 from waiting import let_time_pass
 
 ITEMS, READ_DELAY_US = 8000, 150_000
@@ -33,10 +33,7 @@ def test_a_nearly_empty_local_index_returns_each_row_once(slow, control):
                     AttributeDefinitions=[{"AttributeName": name, "AttributeType": "N"} for name in ("pk", "sk", "rare")],
                     LocalSecondaryIndexes=[{"IndexName": "by-rare", "KeySchema": schema("rare"), "Projection": {"ProjectionType": "KEYS_ONLY"}}])
     db.get_waiter("table_exists").wait(TableName="cold", WaiterConfig={"Delay": 1})
-    for first in range(0, ITEMS, 25):
-        left = {"cold": [{"PutRequest": {"Item": {"pk": {"N": str(n)}, "sk": {"N": "1"}, "v": {"S": "x" * 900}}}} for n in range(first, first + 25)]}
-        while left:
-            left = db.batch_write_item(RequestItems=left)["UnprocessedItems"]
+    put_all(db, "cold", [{"pk": {"N": str(n)}, "sk": {"N": "1"}, "v": {"S": "x" * 900}} for n in range(ITEMS)])
     rows = [{"pk": {"N": str(n)}, "sk": {"N": "2"}, "rare": {"N": "0"}} for n in (1, 2)]
     for row in rows:
         db.put_item(TableName="cold", Item=row)

@@ -153,13 +153,6 @@ def tags(db, table):
     return {tag["Key"]: tag["Value"] for tag in db.list_tags_of_resource(ResourceArn=describe(db, table)["TableArn"])["Tags"]}
 
 
-def put_all(db, table, items):
-    for first in range(0, len(items), 25):
-        requests = {table: [{"PutRequest": {"Item": item}} for item in items[first:first + 25]]}
-        while requests:
-            requests = db.batch_write_item(RequestItems=requests)["UnprocessedItems"]
-
-
 def split(cluster, table):
     """Split the table's newest partition, which closes its shard."""
     gids = wait_for(f"a partition of {table}", 60, lambda: [row["gid"] for row in cluster.partitions() if row["table"] == table])

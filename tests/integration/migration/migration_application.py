@@ -7,7 +7,8 @@ import time
 
 from botocore.exceptions import ClientError
 
-from migration import PATIENCE, STREAM, canonical_item, create, difference, index, put_all, scan
+from conftest import put_all
+from migration import PATIENCE, STREAM, canonical_item, create, difference, index, scan
 from waiting import wait_for
 
 TABLES = ("accounts", "orders", "sessions")

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from conftest import start
+from conftest import put_all, start
 from migration import (
     MARK,
     READY,
@@ -15,7 +15,6 @@ from migration import (
     describe,
     difference,
     index,
-    put_all,
     scan,
     sides,
     split,

@@ -3,8 +3,9 @@ import json
 
 import pytest
 
+from conftest import put_all
 from gate import Gate
-from migration import MARK, STREAM, Migration, create, describe, index, key_schema, put_all, stream_view, tags, ttl_attribute
+from migration import MARK, STREAM, Migration, create, describe, index, key_schema, stream_view, tags, ttl_attribute
 from migration_servers import Dynoxide
 from waiting import wait_for
 

@@ -11,8 +11,8 @@ import time
 import pytest
 
 import test_migrate
-from conftest import BIN
-from migration import MARK, PATIENCE, READY, STREAM, Migration, create, describe, index, put_all, scan, sides, stream_view, tags, ttl_attribute
+from conftest import BIN, put_all
+from migration import MARK, PATIENCE, READY, STREAM, Migration, create, describe, index, scan, sides, stream_view, tags, ttl_attribute
 from principals import expect_everywhere
 from test_migrate import NO_HOOKS, assert_cutover_refused, assert_equal, fill, key
 from test_migrate_check import Disguise

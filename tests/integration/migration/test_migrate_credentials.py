@@ -5,7 +5,8 @@ import types
 
 import pytest
 
-from migration import Migration, create, put_all, scan
+from conftest import put_all
+from migration import Migration, create, scan
 from principals import client_as, expect_everywhere, make_user
 
 LIFETIME = 6  # seconds that a process claims for its key; a session of STS lasts 15 minutes or more

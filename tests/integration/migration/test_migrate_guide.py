@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from conftest import BIN, KEY, SECRET, start
-from migration import Migration, create, difference, put_all, scan
+from conftest import BIN, KEY, SECRET, put_all, start
+from migration import Migration, create, difference, scan
 from migration_application import Application, create_tables
 
 DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs/using"

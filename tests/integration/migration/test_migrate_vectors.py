@@ -4,8 +4,8 @@ import uuid
 
 import pytest
 
-from conftest import start
-from migration import READY, STREAM, Migration, create, describe, difference, put_all, scan, sides
+from conftest import put_all, start
+from migration import READY, STREAM, Migration, create, describe, difference, scan, sides
 from migration_servers import Dynoxide
 from waiting import wait_for
 
