@@ -37,5 +37,5 @@ def java_classpath(name):
 def node_project(name):
     """Return a copy of the project that has its packages."""
     shutil.copytree(HERE / name, WORK / name, dirs_exist_ok=True)
-    run("npm", "install", "--loglevel=error", "--no-audit", "--no-fund", "--ignore-scripts", cwd=WORK / name)
+    run(HERE.parent / "integration/node_modules.sh", WORK / name, HERE / name)
     return WORK / name

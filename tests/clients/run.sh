@@ -8,12 +8,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$(realpath "${1:?usage: run.sh BUILD_DIR}")
 shift
 export TERCET_BIN=$build/bin TERCET_CLIENTS=$build/clients
-mkdir -p "$TERCET_CLIENTS"
-if [[ ! -d $TERCET_CLIENTS/node_modules/dynamodb-toolbox ]]; then
-  (cd "$TERCET_CLIENTS" && npm init -y >/dev/null && npm install --loglevel=error --no-audit --no-fund --ignore-scripts \
-    @aws-sdk/client-dynamodb@3.1189.0 @aws-sdk/lib-dynamodb@3.1186.0 dynamodb-onetable@2.7.7 dynamodb-toolbox@2.10.6 aws-sdk@2.1693.0 \
-    dynamodb-admin@5.3.3 electrodb@3.9.3 puppeteer-core@24.43.1 >/dev/null)
-fi
+"$here/../integration/node_modules.sh" "$TERCET_CLIENTS" "$here/js"
 "$here/../integration/venv.sh" "$TERCET_CLIENTS/venv" "$here/requirements.txt"
 rm -rf "$TERCET_CLIENTS/screens"
 cd "$here"

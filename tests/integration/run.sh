@@ -25,13 +25,7 @@ slow=(test_{heal,migrate,archive_copy,backup_api,replicator,recover_transactions
 mapfile -t release_only < <(grep -v '^#' release_only.txt)
 own_steps=(test_{kubernetes_tokens,real_key_services}.py) # ./dev test tokens keys
 mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}" "${release_only[@]}" "${own_steps[@]}")")
-
-if [[ $* != --api ]] && ! cmp -s js/package-lock.json "$TERCET_JS/installed.json"; then
-  mkdir -p "$TERCET_JS"
-  cp js/package{,-lock}.json "$TERCET_JS"
-  (cd "$TERCET_JS" && npm ci --loglevel=error --no-audit --no-fund --ignore-scripts >/dev/null)
-  cp js/package-lock.json "$TERCET_JS/installed.json"
-fi
+[[ $* == --api ]] || ./node_modules.sh "$TERCET_JS" js
 
 # A test file can be named without its subdirectory: test_items.py or test_items.py::test_name.
 run_pytest() {
