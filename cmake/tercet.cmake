@@ -18,6 +18,9 @@ if(TERCET_SANITIZE)
     add_link_options(-fsanitize=${TERCET_SANITIZE})
 endif()
 add_compile_options(-fstack-protector-strong)
+# Without this, GCC zeroes only the first member of a union that is initialized with {0}. Clang
+# zeroes all of it.
+add_compile_options($<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
 include_directories(${PROJECT_SOURCE_DIR}/lib ${PROJECT_SOURCE_DIR}/services)
 
 # tc_add_children(folder): every folder below that has a CMakeLists.txt of its own, in name order;
@@ -38,7 +41,7 @@ function(tc_add_children folder)
 endfunction()
 
 # tc_library(target LINK a b ...): a static module library of every .c file in this folder.
-# Libraries under lib/core are pure: strict C17, no POSIX names at all.
+# Libraries under lib/core are pure: strict C23, no POSIX names at all.
 function(tc_library target)
     cmake_parse_arguments(ARG "" "" "LINK;DEFS;SOURCES" ${ARGN})
     file(GLOB sources CONFIGURE_DEPENDS *.c)

@@ -1,5 +1,5 @@
 # Every build runs this script in the build directory. It rewrites its files only if the version has changed.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 execute_process(COMMAND bash ${CMAKE_CURRENT_LIST_DIR}/../tools/package/version.sh --commit
     OUTPUT_VARIABLE words OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 separate_arguments(words)

@@ -11,7 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static struct { uint64_t group_id; /* 0: all groups */ } options;
+static struct {
+    uint64_t group_id; /* 0: all groups */
+} options;
 
 static const char *state_name(Tercet__Pb__ScrubState s) {
     return s == TERCET__PB__SCRUB_STATE__SCRUB_CLEAN     ? "clean"

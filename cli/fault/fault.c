@@ -209,10 +209,8 @@ static int run_fault(const struct command_call *call) {
 }
 
 #define NUMBER(name, placeholder, variable, least, text)                                           \
-    {                                                                                              \
-        name, .value = (placeholder), .number = &options.variable, .min = (least),                 \
-              .max = INT64_MAX, .help = (text)                                                     \
-    }
+    {name,           .value = (placeholder), .number = &options.variable,                          \
+     .min = (least), .max = INT64_MAX,       .help = (text)}
 
 static const struct command_option fault_option_table[] = {
     {"--table", .value = "TABLE", .text = &options.table,

@@ -11,7 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct { bool all; } options;
+static struct {
+    bool all;
+} options;
 
 static const char *status_name(Tercet__Pb__TableStatus status) {
     static const char *const names[] = {"CREATING", "ACTIVE", "UPDATING", "DELETING"};

@@ -18,7 +18,9 @@ static struct run_options options = {.read_units = UNSET,
                                      .quiet_s = UNSET,
                                      .drain_s = UNSET,
                                      .watch_s = UNSET};
-static struct side_options { const char *url, *streams_url, *ca, *region, *profile; } from, to;
+static struct side_options {
+    const char *url, *streams_url, *ca, *region, *profile;
+} from, to;
 
 enum action_bit {
     CHECK = 1,

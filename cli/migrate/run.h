@@ -32,7 +32,7 @@ struct run {
         struct table_facts facts[MIGRATE_SIDES];
         enum migrate_pass shown_pass;
         bool has_target; /* when the migration was prepared */
-    } * tables;          /* one for each table of the state */
+    } *tables;           /* one for each table of the state */
 
     struct migrate *engine;
     struct migrate_config config;

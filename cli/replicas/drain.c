@@ -8,7 +8,9 @@
 
 #include <stdio.h>
 
-static struct { bool watch, cancel; } options;
+static struct {
+    bool watch, cancel;
+} options;
 
 struct node_contents {
     size_t replicas;

@@ -11,7 +11,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static struct { bool no_wait; } options;
+static struct {
+    bool no_wait;
+} options;
 
 struct job {
     struct view view;

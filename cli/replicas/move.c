@@ -16,7 +16,9 @@ enum {
     TRANSFER_WAIT_MS = 5000,
 };
 
-static struct { bool cancel; } options;
+static struct {
+    bool cancel;
+} options;
 
 static const struct group *find_group_with_leader(const struct view *v, uint64_t group_id) {
     const struct group *g = groups_find(&v->groups, group_id);
@@ -128,7 +130,7 @@ static int run_move(const struct command_call *call) {
     struct view v;
     int code = !view_open_or_report(&v, call->cluster) ? 1
                : call->arg_count == 0                  ? list_moves(&v, call->json)
-               : options.cancel                        ? cancel_move(&v, group_id)
+               : options.cancel ? cancel_move(&v, group_id)
                                 : request_move(&v, group_id, call->args[1], call->args[2]);
     view_close(&v);
     return code;

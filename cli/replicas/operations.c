@@ -19,7 +19,9 @@ enum {
     SLOW_MS = 60000, /* a step that takes longer needs the operator's attention */
 };
 
-static struct { bool all; } options;
+static struct {
+    bool all;
+} options;
 
 static const char *kind_of(const Tercet__Pb__ReshapeOrder *o) {
     return o->kind == TERCET__PB__RESHAPE_KIND__RESHAPE_MERGE ? "merge" : "split";

@@ -20,7 +20,9 @@ enum {
     STRIP_CHARS = 48,
 };
 
-static struct { uint64_t days; } options;
+static struct {
+    uint64_t days;
+} options;
 
 /* In the order of the output. */
 enum source {

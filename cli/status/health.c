@@ -16,7 +16,9 @@ enum {
     RETRY_MS = 200,
 };
 
-static struct { const char *show; } options;
+static struct {
+    const char *show;
+} options;
 
 struct tally {
     size_t checked, unready;

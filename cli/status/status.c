@@ -13,7 +13,9 @@ enum {
     WAIT_MAX_S = 86400,
 };
 
-static struct { uint64_t wait_s; } options;
+static struct {
+    uint64_t wait_s;
+} options;
 
 /* No daemon reports this record. While a group has no leader, the catalog may not respond. */
 static void warn_of_pending_check(struct cluster *c, struct status *s) {

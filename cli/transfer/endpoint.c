@@ -2,7 +2,9 @@
 
 #include <stdlib.h>
 
-static struct { const char *endpoint, *ca; } options;
+static struct {
+    const char *endpoint, *ca;
+} options;
 
 const struct command_option endpoint_option_table[] = {
     {"--endpoint", .alias = "--endpoint-url", .value = "URL", .text = &options.endpoint,

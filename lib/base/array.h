@@ -24,7 +24,7 @@
  * doubles at each power of two, so every element must have been added in this way. */
 #define TC_GROW(items, count)                                                                      \
     do {                                                                                           \
-        if (((count) & ((count)-1)) == 0)                                                          \
+        if (((count) & ((count) - 1)) == 0)                                                        \
             TC_RESIZE(items, max_u64(2 * (count), 1));                                             \
     } while (0)
 

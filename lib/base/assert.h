@@ -20,6 +20,6 @@ _Noreturn void tc_assert_fail(const char *expr, const char *file, int line, cons
 #define TC_IMPLIES(a, b) (!(a) || (b))
 
 /* Return the struct that contains `member`, given a pointer to that member. */
-#define TC_CONTAINER(ptr, type, member) ((type *)(void *)((char *)(ptr)-offsetof(type, member)))
+#define TC_CONTAINER(ptr, type, member) ((type *)(void *)((char *)(ptr) - offsetof(type, member)))
 
 #endif

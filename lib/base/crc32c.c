@@ -3,7 +3,7 @@
 #include <stdbool.h>
 
 /* Bitwise CRC with the reflected polynomial 0x1EDC6F41: slow, but easy to verify. */
-#define STEP(c) (((c) >> 1) ^ (0x82f63b78u & (0u - ((c)&1u))))
+#define STEP(c) (((c) >> 1) ^ (0x82f63b78u & (0u - ((c) & 1u))))
 
 static uint32_t table_entry(uint32_t c) {
     for (int k = 0; k < 8; k++)

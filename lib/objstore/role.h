@@ -91,8 +91,7 @@ struct objstore_role {
     uint64_t rejected_pause_ns; /* between fetches while the key is rejected; 0: the default */
 };
 
-#define ROLE_INITIALIZER                                                                           \
-    { .lock = PTHREAD_MUTEX_INITIALIZER, .fetched = PTHREAD_COND_INITIALIZER }
+#define ROLE_INITIALIZER {.lock = PTHREAD_MUTEX_INITIALIZER, .fetched = PTHREAD_COND_INITIALIZER}
 
 /* Copy the key of c->role to c->key, after renewing it if that is due. `rejected` means that a
  * server has rejected c->key. The errors are those of objstore_credentials_refresh. */

@@ -282,10 +282,8 @@ static void checksum_change_record(struct sums *s, const void *message) {
 }
 
 #define KIND(Type, name, number)                                                                   \
-    {                                                                                              \
-        &tercet__pb__##name##__descriptor, checksum_##name,                                        \
-            offsetof(Tercet__Pb__##Type, checksum), number                                         \
-    }
+    {&tercet__pb__##name##__descriptor, checksum_##name, offsetof(Tercet__Pb__##Type, checksum),   \
+     number}
 
 /* The field numbers differ, because an ItemReply also serves as the rejection of other requests. */
 static const struct kind {

@@ -4,8 +4,8 @@
 #define TIMES_IN(field) .times_offset = AT(field), .count_offset = AT(n_##field)
 /* These fail to compile if the field's type does not match the row's kind. */
 #define AT_BOOL(field)                                                                             \
-    _Generic(((Tercet__Pb__TableDescriptor *)0)->field, protobuf_c_boolean : AT(field))
-#define AT_ENUM(field) _Generic(((Tercet__Pb__TableDescriptor *)0)->field, char * : AT(field))
+    _Generic(((Tercet__Pb__TableDescriptor *)0)->field, protobuf_c_boolean: AT(field))
+#define AT_ENUM(field) _Generic(((Tercet__Pb__TableDescriptor *)0)->field, char *: AT(field))
 
 const struct schema_setting schema_simple_settings[SCHEMA_SETTING_COUNT] = {
 #define SETTING(member, kind, names, field, ...)                                                   \

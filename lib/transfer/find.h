@@ -42,7 +42,7 @@ struct transfer_found {
         uint64_t version;             /* see transfer_place.version */
         uint64_t items;               /* from the manifest */
         char md5[TRANSFER_MD5_BYTES]; /* from the manifest; empty: unknown */
-    } * files;
+    } *files;
     size_t count;
     uint64_t bytes;
     bool is_empty; /* after TC_ENOTFOUND: the prefix has neither files nor a manifest */

@@ -238,8 +238,7 @@ METHOD(addresses, AddressBook) {
     return TC_OK;
 }
 
-#define ROW(name, request, run)                                                                    \
-    { name, &tercet__pb__##request##__descriptor, run }
+#define ROW(name, request, run) {name, &tercet__pb__##request##__descriptor, run}
 
 static const struct shell_method methods[] = {
     ROW(RPC_STORAGE_CREATE_REPLICA, create_replica_request, create_replica),

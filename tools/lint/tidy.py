@@ -55,7 +55,7 @@ def key(entry, deps, common):
 
 def check(build, file, mark):
     """None if clean, else the findings."""
-    run = subprocess.run(["clang-tidy-14", "--quiet", "-p", build, "--extra-arg=-Wno-unknown-warning-option", file],
+    run = subprocess.run(["clang-tidy-22", "--quiet", "-p", build, "--extra-arg=-Wno-unknown-warning-option", file],
                          capture_output=True, text=True)
     if run.returncode == 0:
         mark.touch()

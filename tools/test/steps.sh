@@ -57,7 +57,7 @@ run_ctest() { # preset, label regex, further options
   ctest --test-dir "build/$1" -L "$2" -j "$jobs" --output-on-failure --no-tests=error "${@:3}"
 }
 
-step_format() { sources | xargs -P "$jobs" -n 200 clang-format-14 --dry-run -Werror; }
+step_format() { sources | xargs -P "$jobs" -n 200 clang-format-22 --dry-run -Werror; }
 
 # Every lint runs even if an earlier one fails, so that one run shows all findings.
 step_lint() {

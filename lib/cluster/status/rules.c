@@ -30,14 +30,13 @@ struct rule {
     struct status_advice advice;
 };
 
-#define FOLLOW(alert, runbook)                                                                     \
-    { alert, "Follow the runbook.", "docs/runbooks/" runbook ".md" }
+#define FOLLOW(alert, runbook) {alert, "Follow the runbook.", "docs/runbooks/" runbook ".md"}
 #define FREE_SPACE(alert)                                                                          \
-    { alert, "Free disk space, or add a machine.", "docs/runbooks/full-disk.md" }
+    {alert, "Free disk space, or add a machine.", "docs/runbooks/full-disk.md"}
 #define CHECK_ARCHIVE(alert)                                                                       \
-    { alert, "Check that an archiver reaches the object store.", "docs/runbooks/archive-down.md" }
+    {alert, "Check that an archiver reaches the object store.", "docs/runbooks/archive-down.md"}
 #define READ_JOB_LOG(alert)                                                                        \
-    { alert, "Check that daemon's log for the cause.", "docs/runbooks/job-stalled.md" }
+    {alert, "Check that daemon's log for the cause.", "docs/runbooks/job-stalled.md"}
 
 /* Likely causes come before their consequences. */
 static const struct rule rules[] = {

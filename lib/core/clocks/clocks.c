@@ -50,8 +50,8 @@ static bool ranges_overlap(const struct clocks_other *a, const struct clocks_oth
 /* Return true if the old measurement is recent, consistent with the new one, and no less
  * precise. */
 static bool is_better_measurement(const struct clocks_other *old, const struct clocks_other *new) {
-    return ranges_overlap(old, new) &&
-           old->error_ns <= new->error_ns &&new->at_ns < old->at_ns + CLOCKS_RENEW_NS;
+    return ranges_overlap(old, new) && old->error_ns <= new->error_ns &&
+           new->at_ns < old->at_ns + CLOCKS_RENEW_NS;
 }
 
 static void forget_unreachable(struct clocks *c, uint64_t now_ns) {

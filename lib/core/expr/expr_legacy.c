@@ -73,14 +73,14 @@ static tc_err new_comparison(struct expr_parser *p, const struct expr_legacy_con
 static tc_err new_not_contains(struct expr_parser *p, struct tc_slice name,
                                struct expr_node *contains, struct expr_node **ret_node) {
     struct expr_node *exists;
-    struct expr_node * not ;
+    struct expr_node *not;
     TC_TRY(expr__new_node(p, OP_EXISTS, &exists));
     TC_TRY(add_path(p, name, exists));
-    TC_TRY(expr__new_node(p, OP_NOT, &not ));
+    TC_TRY(expr__new_node(p, OP_NOT, &not));
     expr_add_child(not, contains);
     TC_TRY(expr__new_node(p, OP_AND, ret_node));
     expr_add_child(*ret_node, exists);
-    expr_add_child(*ret_node, not );
+    expr_add_child(*ret_node, not);
     return TC_OK;
 }
 

@@ -244,8 +244,8 @@ static void note_variation(struct search *s, size_t fixed) {
 
 /* Add the range in which `attr` is in `v`, and the earlier attributes are fixed. */
 static void add_range(struct search *s, size_t attr, struct interval v) {
-    static const enum expr_sort_op starts[LAST + 1] = {
-        [BEFORE] = EXPR_SORT_GE, [AFTER] = EXPR_SORT_GT};
+    static const enum expr_sort_op starts[LAST + 1] = {[BEFORE] = EXPR_SORT_GE,
+                                                       [AFTER] = EXPR_SORT_GT};
     static const enum expr_sort_op ends[LAST + 1] = {
         [BEFORE] = EXPR_SORT_LT, [AFTER] = EXPR_SORT_LE, [AFTER_PREFIX] = EXPR_SORT_BEGINS_WITH};
     size_t hash_count = s->planner->schema->hash_count;

@@ -120,7 +120,7 @@ static void set_time_slice(pid_t tid) {
     if (class != SCHED_OTHER && class != SCHED_BATCH)
         return;
     struct sched_attr_v0 attr = {.size = sizeof attr,
-                                 .sched_policy = (uint32_t) class,
+                                 .sched_policy = (uint32_t)class,
                                  .sched_nice = getpriority(PRIO_PROCESS, (id_t)tid),
                                  .sched_runtime =
                                      class == SCHED_OTHER ? URGENT_SLICE_NS : BATCH_SLICE_NS};
@@ -135,7 +135,7 @@ void daemon_sched_setup(void) {
 void daemon_sched_mark_bulk(void) {
     const int class = sched_getscheduler(0);
     const struct sched_attr_v0 attr = {.size = sizeof attr,
-                                       .sched_policy = (uint32_t) class,
+                                       .sched_policy = (uint32_t)class,
                                        .sched_nice = getpriority(PRIO_PROCESS, 0) +
                                                      BACKGROUND_NICE, /* the kernel clamps it */
                                        .sched_runtime = BATCH_SLICE_NS};

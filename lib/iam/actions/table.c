@@ -24,10 +24,10 @@ enum {
 };
 
 #define ACTION(name, kinds, flags, handler, required, optional)                                    \
-    { name, kinds, flags, iam__##handler, required, optional, NULL }
+    {name, kinds, flags, iam__##handler, required, optional, NULL}
 /* Terraform empties these lists before it deletes a user or role. Tercet has no such objects. */
 #define EMPTY_LIST(name, kinds, flags, element, optional)                                          \
-    { name, kinds, (flags) | PAGED, iam__list_nothing, "", optional, element }
+    {name, kinds, (flags) | PAGED, iam__list_nothing, "", optional, element}
 
 #define SIMULATION                                                                                 \
     "ResourceArns ResourcePolicy CallerArn ContextEntries PermissionsBoundaryPolicyInputList"

@@ -4,7 +4,7 @@
 #include "router/api/api.h"
 
 #define MODEL_SHAPE(rows, name)                                                                    \
-    { rows, sizeof(rows) / sizeof(rows)[0], sizeof(struct api_unbuilt_input), name }
+    {rows, sizeof(rows) / sizeof(rows)[0], sizeof(struct api_unbuilt_input), name}
 #include "router/api/api_model.inc"
 
 #define NO_2017                                                                                    \

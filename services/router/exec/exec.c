@@ -218,7 +218,7 @@ uint64_t exec_wall_ms(const struct exec *exec) {
 }
 
 static void run_operation(struct exec_op *op) {
-    static void (*const run[])(struct exec_op * op) = {
+    static void (*const run[])(struct exec_op *op) = {
 #define OP(name, id, shape, execute, ...) [API_ROW_##name] = execute,
 #include "schema/operations.inc"
     };

@@ -277,7 +277,7 @@ static void test_reshape_order(void **state) {
     order.table_id = 100;
     order.asked_ms = 1700000000123;
     order.step_ms = 1700000000456;
-    order.waits = (char *)(uintptr_t) "a storage node is silent";
+    order.waits = (char *)(uintptr_t)"a storage node is silent";
     proto_append(&packed, &order.base);
     golden_same("entry/reshape-order-v1", tc_buf_slice(&packed));
     golden_read("entry/reshape-order-v1", &file);

@@ -15,8 +15,7 @@ enum {
     PARAMETERS_MAX = 16,
 };
 
-#define ATTR(name, type)                                                                           \
-    { {(const uint8_t *)(name), 1}, type }
+#define ATTR(name, type) {{(const uint8_t *)(name), 1}, type}
 
 /* The last one is valid only for an index. */
 static const struct expr_key_schema schemas[] = {

@@ -215,7 +215,7 @@ static void continue_change(struct sim_cluster *c, const struct view *v) {
         abandon_change(c, v);
         return;
     }
-    if (new &&new->match > ch->match) {
+    if (new && new->match > ch->match) {
         ch->match = new->match;
         ch->since_ns = c->now_ns;
     }

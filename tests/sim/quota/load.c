@@ -15,10 +15,12 @@ enum {
 };
 
 #define ROW(name_, routers_, limit_, wanted_, shape_, ...)                                         \
-    {                                                                                              \
-        .name = name_, .routers = routers_, .limit = limit_, .wanted = wanted_,                    \
-        .shape = SIM_LOAD_##shape_, __VA_ARGS__                                                    \
-    }
+    {.name = name_,                                                                                \
+     .routers = routers_,                                                                          \
+     .limit = limit_,                                                                              \
+     .wanted = wanted_,                                                                            \
+     .shape = SIM_LOAD_##shape_,                                                                   \
+     __VA_ARGS__}
 #define NO_GAC .seconds = 160, .away_from_s = 30, .away_to_s = 150
 
 /* L is the table's limit. A bound per minute checks the promise of core/quota/quota.h. The other

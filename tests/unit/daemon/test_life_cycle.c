@@ -102,7 +102,7 @@ static void reload(void *user) {
 
 static bool setup(struct daemon *d, const struct daemon_spec *spec, const char *arg, int *code) {
     static char *argv[3]; /* read again by a reload */
-    argv[0] = (char *)(uintptr_t) "x";
+    argv[0] = (char *)(uintptr_t)"x";
     argv[1] = (char *)(uintptr_t)arg;
     return daemon_setup(d, spec, arg ? 2 : 1, argv, code);
 }

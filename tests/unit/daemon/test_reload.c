@@ -41,7 +41,7 @@ void test_reload(void **state) {
     char path[64], arg[96];
     snprintf(path, sizeof path, "/tmp/tercet-reload-%d", getpid());
     snprintf(arg, sizeof arg, "--config=%s", path);
-    char *argv[] = {(char *)(uintptr_t) "x", arg, NULL};
+    char *argv[] = {(char *)(uintptr_t)"x", arg, NULL};
     write_file(path, "keys = one\nfriends = h:1\nsize = 7\n");
     daemon_options_add(&parse, reload_options_table(), &o);
     assert_int_equal(daemon_options_parse(&parse, 2, argv, NULL, NULL), TC_OK);
@@ -79,7 +79,7 @@ static bool would_start(const char *arg, bool keeps_files, struct tc_buf *ret_pr
     struct reload_options o;
     struct daemon_options parse = {0};
     struct tc_buf warning = {0};
-    char *argv[] = {(char *)(uintptr_t) "x", (char *)(uintptr_t)arg, NULL};
+    char *argv[] = {(char *)(uintptr_t)"x", (char *)(uintptr_t)arg, NULL};
     daemon_options_add(&parse, reload_options_table(), &o);
     assert_int_equal(daemon_options_parse(&parse, 2, argv, NULL, NULL), TC_OK);
     tc_buf_clear(ret_problem);

@@ -12,7 +12,7 @@ static Tercet__Pb__KeyAttribute *table_keys[2] = {&keys[0], &keys[1]};
 static Tercet__Pb__KeyAttribute *index_hash[1] = {&keys[2]}, *base_hash[1] = {&keys[0]};
 static Tercet__Pb__IndexDescriptor indexes[2];
 static Tercet__Pb__IndexDescriptor *list[2] = {&indexes[0], &indexes[1]};
-static ProtobufCBinaryData extra[1] = {{1, (uint8_t *)(uintptr_t) "x"}};
+static ProtobufCBinaryData extra[1] = {{1, (uint8_t *)(uintptr_t)"x"}};
 
 static char *mutable_string(const char *s) {
     return (char *)(uintptr_t)s;

@@ -20,8 +20,7 @@ struct vector {
     const char *signature;
 };
 
-#define H(n, v)                                                                                    \
-    { TC_SLICE_LIT(n), TC_SLICE_LIT(v) }
+#define H(n, v) {TC_SLICE_LIT(n), TC_SLICE_LIT(v)}
 
 static const struct vector vectors[] = {
     {"get-vanilla",

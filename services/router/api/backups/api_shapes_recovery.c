@@ -19,15 +19,11 @@ static const struct api_field update_recovery_rows[] = {
 SHAPE(api_shape_update_recovery, update_recovery_rows, api_update_recovery);
 
 #define NAME_ROW(name, type, member, flag)                                                         \
-    {                                                                                              \
-        name, API_KIND_STRING, (flag) | API_NAME_PATTERN, AT(type, member), NULL, NULL,            \
-            API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
-    }
+    {name, API_KIND_STRING,    (flag) | API_NAME_PATTERN, AT(type, member), NULL,                  \
+     NULL, API_NAME_BYTES_MIN, API_NAME_BYTES_MAX}
 #define BACKUP_ROW(type, member)                                                                   \
-    {                                                                                              \
-        "BackupArn", API_KIND_STRING, API_REQUIRED, AT(type, member), NULL, NULL,                  \
-            API_ARN_BYTES_MIN, API_ARN_BYTES_MAX                                                   \
-    }
+    {"BackupArn", API_KIND_STRING,   API_REQUIRED,     AT(type, member), NULL,                     \
+     NULL,        API_ARN_BYTES_MIN, API_ARN_BYTES_MAX}
 #define OVERRIDE_ROWS                                                                              \
     NAME_ROW("TargetTableName", api_restore, target, API_REQUIRED),                                \
         ENUM_ROW("BillingModeOverride", api_restore, billing_mode,                                 \

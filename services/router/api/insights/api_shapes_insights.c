@@ -4,10 +4,8 @@
 #include "schema/arn.h"
 
 #define OPTIONAL_INDEX_ROW                                                                         \
-    {                                                                                              \
-        "IndexName", API_KIND_STRING, API_NAME_PATTERN, AT(api_insights, index_name), NULL, NULL,  \
-            API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
-    }
+    {"IndexName", API_KIND_STRING,    API_NAME_PATTERN,  AT(api_insights, index_name), NULL,       \
+     NULL,        API_NAME_BYTES_MIN, API_NAME_BYTES_MAX}
 
 static const struct api_field describe_rows[] = {
     TABLE_ROW(api_insights, API_REQUIRED),

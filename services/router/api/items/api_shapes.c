@@ -7,10 +7,10 @@ const struct api_shape api_shape_nothing = {NULL, 0, sizeof(struct api_nothing),
 #define COMPARISONS                                                                                \
     "IN, NULL, BETWEEN, LT, NOT_CONTAINS, EQ, GT, NOT_NULL, NE, LE, BEGINS_WITH, GE, CONTAINS"
 #define VALUE_LIST_ROW                                                                             \
-    { "AttributeValueList", API_KIND_VALUE_LIST, 0, AT(api_condition, values), NULL, NULL, 0, 0 }
+    {"AttributeValueList", API_KIND_VALUE_LIST, 0, AT(api_condition, values), NULL, NULL, 0, 0}
 /* A legacy parameter: a map from attribute names to structs. */
 #define LEGACY_ROW(name, type, member, shape)                                                      \
-    { name, API_KIND_STRUCT_MAP, API_ATTRIBUTE_KEYS, AT(type, member), &shape, NULL, 0, 0 }
+    {name, API_KIND_STRUCT_MAP, API_ATTRIBUTE_KEYS, AT(type, member), &shape, NULL, 0, 0}
 #define OPERATOR_ROW(type) ENUM_ROW("ConditionalOperator", type, conditional_operator, "OR, AND")
 
 static const struct api_field condition_rows[] = {

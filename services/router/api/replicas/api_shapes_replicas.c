@@ -17,10 +17,7 @@ LOCAL_SHAPE(on_demand_shape, on_demand_rows, api_on_demand, "OnDemandThroughputO
     STRUCT_ROW("ProvisionedThroughputOverride", type, reads.throughput, &throughput_shape),        \
         STRUCT_ROW("OnDemandThroughputOverride", type, reads.on_demand, &on_demand_shape)
 #define REGION_ROW                                                                                 \
-    {                                                                                              \
-        "RegionName", API_KIND_STRING, API_REQUIRED, AT(api_replica_action, region), NULL, NULL,   \
-            0, 0                                                                                   \
-    }
+    {"RegionName", API_KIND_STRING, API_REQUIRED, AT(api_replica_action, region), NULL, NULL, 0, 0}
 
 static const struct api_field index_rows[] = {
     INDEX_NAME_ROW(api_replica_index),

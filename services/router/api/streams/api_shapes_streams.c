@@ -4,11 +4,10 @@
 #include "router/api/streams/api_types_streams.h"
 
 #define ARN_ROW(name, type, member, flag)                                                          \
-    { name, API_KIND_STRING, flag, AT(type, member), NULL, NULL, 37, 1024 }
+    {name, API_KIND_STRING, flag, AT(type, member), NULL, NULL, 37, 1024}
 #define SHARD_ROW(name, type, member, flag)                                                        \
-    { name, API_KIND_STRING, flag, AT(type, member), NULL, NULL, 28, 65 }
-#define LIMIT_ROW(type, max)                                                                       \
-    { "Limit", API_KIND_INTEGER, 0, AT(type, limit), NULL, NULL, 1, max }
+    {name, API_KIND_STRING, flag, AT(type, member), NULL, NULL, 28, 65}
+#define LIMIT_ROW(type, max) {"Limit", API_KIND_INTEGER, 0, AT(type, limit), NULL, NULL, 1, max}
 
 static const struct api_field list_rows[] = {
     {"TableName", API_KIND_STRING, API_NAME_PATTERN, AT(api_list_streams, table_name), NULL, NULL,

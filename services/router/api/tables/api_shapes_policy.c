@@ -2,15 +2,17 @@
 #include "router/api/decode/api_shapes_private.h"
 
 #define ARN_ROW                                                                                    \
-    {                                                                                              \
-        "ResourceArn", API_KIND_STRING, API_REQUIRED, AT(api_resource_policy, arn), NULL, NULL, 1, \
-            1283                                                                                   \
-    }
+    {"ResourceArn", API_KIND_STRING, API_REQUIRED, AT(api_resource_policy, arn), NULL, NULL, 1,    \
+     1283}
 #define REVISION_ROW                                                                               \
-    {                                                                                              \
-        "ExpectedRevisionId", API_KIND_STRING, 0, AT(api_resource_policy, expected_revision),      \
-            NULL, NULL, 1, 255                                                                     \
-    }
+    {"ExpectedRevisionId",                                                                         \
+     API_KIND_STRING,                                                                              \
+     0,                                                                                            \
+     AT(api_resource_policy, expected_revision),                                                   \
+     NULL,                                                                                         \
+     NULL,                                                                                         \
+     1,                                                                                            \
+     255}
 
 static const struct api_field put_rows[] = {
     ARN_ROW,

@@ -72,10 +72,14 @@ LOCAL_SHAPE(projection_shape, projection_rows, api_projection, "Projection");
          NULL,                                                                                     \
          1,                                                                                        \
          0},                                                                                       \
-    {                                                                                              \
-        "Projection", API_KIND_STRUCT, API_REQUIRED, AT(api_index, projection), &projection_shape, \
-            NULL, 0, 0                                                                             \
-    }
+        {"Projection",                                                                             \
+         API_KIND_STRUCT,                                                                          \
+         API_REQUIRED,                                                                             \
+         AT(api_index, projection),                                                                \
+         &projection_shape,                                                                        \
+         NULL,                                                                                     \
+         0,                                                                                        \
+         0}
 #define INDEX_THROUGHPUT_ROWS(type)                                                                \
     STRUCT_ROW("ProvisionedThroughput", type, throughput, &api__shape_throughput),                 \
         STRUCT_ROW("OnDemandThroughput", type, on_demand, &api__shape_on_demand),                  \

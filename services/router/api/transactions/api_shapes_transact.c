@@ -8,10 +8,14 @@
         ENUM_ROW("ReturnValuesOnConditionCheckFailure", api_write_item, return_on_condition_fail,  \
                  "NONE, ALL_OLD")
 #define CONDITION_ROW(flags)                                                                       \
-    {                                                                                              \
-        "ConditionExpression", API_KIND_STRING, flags, AT(api_write_item, condition_expression),   \
-            NULL, NULL, 0, 0                                                                       \
-    }
+    {"ConditionExpression",                                                                        \
+     API_KIND_STRING,                                                                              \
+     flags,                                                                                        \
+     AT(api_write_item, condition_expression),                                                     \
+     NULL,                                                                                         \
+     NULL,                                                                                         \
+     0,                                                                                            \
+     0}
 
 static const struct api_field put_rows[] = {
     ACTION_ROWS,

@@ -3,9 +3,8 @@
 #include "router/api/transfer/api_types_transfer.h"
 
 #define TEXT_ROW(name, type, member, flag, min, max)                                               \
-    { name, API_KIND_STRING, flag, AT(type, member), NULL, NULL, min, max }
-#define TIME_ROW(name, type, member)                                                               \
-    { name, API_KIND_NUMBER, 0, AT(type, member), NULL, NULL, 0, 0 }
+    {name, API_KIND_STRING, flag, AT(type, member), NULL, NULL, min, max}
+#define TIME_ROW(name, type, member) {name, API_KIND_NUMBER, 0, AT(type, member), NULL, NULL, 0, 0}
 
 /* ---- exports */
 

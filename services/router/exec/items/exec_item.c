@@ -282,7 +282,7 @@ static struct api_consumed charge_indexes(struct exec_op *op, const Tercet__Pb__
 /* ---- the call */
 
 void exec__send_item(struct exec_op *op) {
-    static void (*const send[])(struct exec_op * op) = {
+    static void (*const send[])(struct exec_op *op) = {
         [API_OP_GET_ITEM] = send_get,
         [API_OP_PUT_ITEM] = send_put,
         [API_OP_UPDATE_ITEM] = send_update,

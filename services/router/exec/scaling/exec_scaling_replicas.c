@@ -39,14 +39,12 @@ struct scaling_update {
 };
 
 #define UNITS_ROW(name, member)                                                                    \
-    { name, API_KIND_LONG, 0, AT(settings_update, member), NULL, NULL, 1, INT64_MAX }
+    {name, API_KIND_LONG, 0, AT(settings_update, member), NULL, NULL, 1, INT64_MAX}
 #define COOLDOWN_ROW(name, member)                                                                 \
-    { name, API_KIND_INTEGER, 0, AT(scaling_tracking, member), NULL, NULL, 0, 0 }
+    {name, API_KIND_INTEGER, 0, AT(scaling_tracking, member), NULL, NULL, 0, 0}
 #define OPTIONAL_INDEX_ROW                                                                         \
-    {                                                                                              \
-        "IndexName", API_KIND_STRING, API_NAME_PATTERN, AT(index_update, name), NULL, NULL,        \
-            API_NAME_BYTES_MIN, API_NAME_BYTES_MAX                                                 \
-    }
+    {"IndexName", API_KIND_STRING,    API_NAME_PATTERN,  AT(index_update, name), NULL,             \
+     NULL,        API_NAME_BYTES_MIN, API_NAME_BYTES_MAX}
 
 static const struct api_field tracking_rows[] = {
     BOOL_ROW("DisableScaleIn", scaling_tracking, disable_scale_in),

@@ -14,21 +14,23 @@ enum {
 };
 
 #define TEXT_ROW(name, flags, member, max)                                                         \
-    { name, API_KIND_STRING, flags, AT(scaling_request, member), NULL, NULL, 1, max }
+    {name, API_KIND_STRING, flags, AT(scaling_request, member), NULL, NULL, 1, max}
 #define INTEGER_ROW(name, type, member)                                                            \
-    { name, API_KIND_INTEGER, 0, AT(type, member), NULL, NULL, 0, 0 }
+    {name, API_KIND_INTEGER, 0, AT(type, member), NULL, NULL, 0, 0}
 #define FILTER_ROW(name, member)                                                                   \
-    { name, API_KIND_STRING_LIST, 0, AT(scaling_request, member), NULL, NULL, 0, FILTERS_MAX }
+    {name, API_KIND_STRING_LIST, 0, AT(scaling_request, member), NULL, NULL, 0, FILTERS_MAX}
 #define TAGS_ROW(flags)                                                                            \
-    {                                                                                              \
-        "Tags", API_KIND_STRING_MAP, (flags) | API_ATTRIBUTE_KEYS, AT(scaling_request, tags),      \
-            &tag_shape, NULL, 0, 0                                                                 \
-    }
+    {"Tags",                                                                                       \
+     API_KIND_STRING_MAP,                                                                          \
+     (flags) | API_ATTRIBUTE_KEYS,                                                                 \
+     AT(scaling_request, tags),                                                                    \
+     &tag_shape,                                                                                   \
+     NULL,                                                                                         \
+     0,                                                                                            \
+     0}
 #define MAX_RESULTS_ROW                                                                            \
-    {                                                                                              \
-        "MaxResults", API_KIND_INTEGER, 0, AT(scaling_request, max_results), NULL, NULL, 1,        \
-            RESULTS_MAX                                                                            \
-    }
+    {"MaxResults", API_KIND_INTEGER, 0, AT(scaling_request, max_results), NULL, NULL, 1,           \
+     RESULTS_MAX}
 #define NAMESPACE_ROW        TEXT_ROW("ServiceNamespace", API_REQUIRED, service_namespace, 0)
 #define RESOURCE_ROW(flags)  TEXT_ROW("ResourceId", flags, resource_id, RESOURCE_BYTES_MAX)
 #define DIMENSION_ROW(flags) TEXT_ROW("ScalableDimension", flags, dimension, 0)

@@ -25,8 +25,7 @@ struct tag_request {
     struct tc_slice next_token;
 };
 
-#define ARN_ROW(type)                                                                              \
-    { "ResourceArn", API_KIND_STRING, 0, AT(type, arn), NULL, NULL, 1, 1283 }
+#define ARN_ROW(type) {"ResourceArn", API_KIND_STRING, 0, AT(type, arn), NULL, NULL, 1, 1283}
 
 static const struct api_field tag_resource_rows[] = {
     ARN_ROW(tag_request),

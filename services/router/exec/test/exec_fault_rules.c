@@ -23,7 +23,7 @@ struct add_fault {
 };
 
 #define NUMBER_ROW(name, member, min, max)                                                         \
-    { name, API_KIND_LONG, 0, AT(add_fault, member), NULL, NULL, min, max }
+    {name, API_KIND_LONG, 0, AT(add_fault, member), NULL, NULL, min, max}
 
 static const struct api_field add_rows[] = {
     {"Kind", API_KIND_ENUM, API_REQUIRED, AT(add_fault, kind), NULL, FAULT_KIND_NAMES, 0, 0},

@@ -43,7 +43,7 @@ struct finish_call {
 static void count_resolved(struct finish *f, size_t count) {
     if (__atomic_sub_fetch(&f->pending, count, __ATOMIC_ACQ_REL) > 0)
         return;
-    void (*then)(struct transact * t) = f->then;
+    void (*then)(struct transact *t) = f->then;
     struct transact *t = f->transact;
     for (size_t i = 0; i < f->count; i++)
         tc_buf_deinit(&f->locks[i].key);

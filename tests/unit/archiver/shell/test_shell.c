@@ -192,8 +192,8 @@ static Tercet__Pb__SegmentOffer offer_of(const uint64_t *chain, uint64_t first, 
     Tercet__Pb__SegmentOffer o = TERCET__PB__SEGMENT_OFFER__INIT;
     o.group_id = 7;
     o.table_id = 2;
-    o.table = (char *)(uintptr_t) "orders";
-    o.node = (char *)(uintptr_t) "node-b";
+    o.table = (char *)(uintptr_t)"orders";
+    o.node = (char *)(uintptr_t)"node-b";
     o.replica_id = 2;
     o.first = first;
     o.last = last;

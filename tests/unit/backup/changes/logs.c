@@ -182,7 +182,7 @@ static void write_table(struct logs_group *g) {
     Tercet__Pb__TableDescriptor d = TERCET__PB__TABLE_DESCRIPTOR__INIT;
     struct tc_buf data = {0}, key = {0}, item = {0};
     uint64_t group_ids[] = {7};
-    d.name = (char *)(uintptr_t) "music";
+    d.name = (char *)(uintptr_t)"music";
     d.table_id = LOGS_TABLE;
     d.group_ids = group_ids;
     d.n_group_ids = 1;

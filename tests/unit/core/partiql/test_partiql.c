@@ -8,12 +8,11 @@
 
 #include <cmocka.h>
 
-#define COUNT(array) (sizeof(array) / sizeof *(array))
-#define ATTR(name, type)                                                                           \
-    { {(const uint8_t *)(name), 1}, type }
-#define SELECT "SELECT * FROM tab WHERE "
-#define INDEX  "SELECT * FROM tab.idx WHERE "
-#define KEY    " WHERE p = 1 AND s = 'a'"
+#define COUNT(array)     (sizeof(array) / sizeof *(array))
+#define ATTR(name, type) {{(const uint8_t *)(name), 1}, type}
+#define SELECT           "SELECT * FROM tab WHERE "
+#define INDEX            "SELECT * FROM tab.idx WHERE "
+#define KEY              " WHERE p = 1 AND s = 'a'"
 
 static const struct expr_key_schema table_key = {{ATTR("p", ITEM_N)}, 1, {ATTR("s", ITEM_S)}, 1};
 static const struct expr_key_schema index_key = {

@@ -24,8 +24,7 @@ int warm_setup(void **state);
 int cold_setup(void **state);
 int rows_teardown(void **state);
 #define WARM_TEST(name) cmocka_unit_test_setup_teardown(name, warm_setup, rows_teardown)
-#define COLD_TEST(name)                                                                            \
-    { #name " (cold)", name, cold_setup, rows_teardown, NULL }
+#define COLD_TEST(name) {#name " (cold)", name, cold_setup, rows_teardown, NULL}
 
 struct node *leading_node(void);
 struct replica *leading_replica(void);

@@ -95,7 +95,7 @@ static void the_replica_limit_is_enforced(void **state) {
     req.partition = tercet__pb__partition__unpack(NULL, packed.len, packed.data);
     req.partition->group_id = GID + 1;
     req.replica_id = 1;
-    req.table_name = (char *)(uintptr_t) "t";
+    req.table_name = (char *)(uintptr_t)"t";
     assert_int_equal(store_create_replica(s, &req), TC_ELIMIT);
     tercet__pb__partition__free_unpacked(req.partition, NULL);
     tc_buf_deinit(&packed);

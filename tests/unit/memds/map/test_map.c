@@ -443,7 +443,7 @@ static void records_that_contradict_their_key_are_refused(void **state) {
     map_init(&m, RECORDS_MAX, at(0));
     uint8_t packed[128];
     Tercet__Pb__TableRecord t = TERCET__PB__TABLE_RECORD__INIT;
-    t.name = (char *)(uintptr_t) "orders";
+    t.name = (char *)(uintptr_t)"orders";
     t.version = 4;
     const size_t len = tercet__pb__table_record__pack(&t, packed);
     static const struct {

@@ -2,10 +2,10 @@
 
 #include "core/key/key.h"
 
-static Tercet__Pb__KeyAttribute hash_key = {.name = {2, (uint8_t *)(uintptr_t) "id"},
-                                            .type = (char *)(uintptr_t) "S"};
-static Tercet__Pb__KeyAttribute sort_key = {.name = {2, (uint8_t *)(uintptr_t) "at"},
-                                            .type = (char *)(uintptr_t) "N"};
+static Tercet__Pb__KeyAttribute hash_key = {.name = {2, (uint8_t *)(uintptr_t)"id"},
+                                            .type = (char *)(uintptr_t)"S"};
+static Tercet__Pb__KeyAttribute sort_key = {.name = {2, (uint8_t *)(uintptr_t)"at"},
+                                            .type = (char *)(uintptr_t)"N"};
 static Tercet__Pb__KeyAttribute *keys[] = {&hash_key, &sort_key};
 static const Tercet__Pb__TableDescriptor simple = {.n_keys = 1, .keys = keys};
 static const Tercet__Pb__TableDescriptor composite = {.n_keys = 2, .keys = keys};

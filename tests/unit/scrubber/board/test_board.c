@@ -43,11 +43,11 @@ static Tercet__Pb__ScrubGroup *make_result(uint64_t group_id, uint64_t ended_ms,
     Tercet__Pb__ScrubFinding finding = TERCET__PB__SCRUB_FINDING__INIT, *findings[] = {&finding};
     Tercet__Pb__ScrubGroup g = TERCET__PB__SCRUB_GROUP__INIT;
     uint8_t packed[512], key[2] = {0xab, 0x01};
-    check.name = (char *)(uintptr_t) "pages";
-    check.why = (char *)(uintptr_t) "a \"quoted\" reason\n";
+    check.name = (char *)(uintptr_t)"pages";
+    check.why = (char *)(uintptr_t)"a \"quoted\" reason\n";
     check.state = damaged ? DAMAGED : CLEAN;
     finding.check = check.name;
-    finding.copy = (char *)(uintptr_t) "storage-b rid 2";
+    finding.copy = (char *)(uintptr_t)"storage-b rid 2";
     finding.key = (ProtobufCBinaryData){.len = sizeof key, .data = key};
     g.group_id = group_id;
     g.ended_ms = ended_ms;

@@ -24,7 +24,7 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
     for (uint32_t i = 0; i <= CLUSTER_NODES; i++) {
         tercet__pb__member__init(&members[i]);
         members[i].replica_id = i + 1;
-        members[i].node = i < CLUSTER_NODES ? c->node[i].name : (char *)(uintptr_t) "node-log";
+        members[i].node = i < CLUSTER_NODES ? c->node[i].name : (char *)(uintptr_t)"node-log";
         members[i].role = i == CLUSTER_NODES || c->node[i].left
                               ? TERCET__PB__MEMBER_ROLE__MEMBER_LOG
                               : TERCET__PB__MEMBER_ROLE__MEMBER_STORAGE;
@@ -41,7 +41,7 @@ static void node_info(struct cluster *c, const struct cluster_node *n, struct tc
     r.partition = &p;
     r.role = n->leads ? TERCET__PB__REPLICA_ROLE__REPLICA_LEADER
                       : TERCET__PB__REPLICA_ROLE__REPLICA_FOLLOWER;
-    r.state = (char *)(uintptr_t) "ok";
+    r.state = (char *)(uintptr_t)"ok";
     Tercet__Pb__NodeInfoReply reply = TERCET__PB__NODE_INFO_REPLY__INIT;
     reply.node = (char *)(uintptr_t)n->name;
     reply.n_replicas = !n->gone;

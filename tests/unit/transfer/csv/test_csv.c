@@ -10,8 +10,7 @@
 
 #include <stdio.h>
 
-#define LIT(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define LIT(text) {(const uint8_t *)(text), sizeof(text) - 1}
 
 static struct tc_buf notes;
 

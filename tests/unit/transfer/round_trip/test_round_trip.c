@@ -43,7 +43,7 @@ static void random_text(struct tc_buf *out, unsigned pieces) {
         ":JSON", "{",        "[",      "}}",    "//",   "/*",   "::",
         "$0",    "$ion_1_0", "null",   "true",  "nan",  "Item", "Items",
         "Keys",  "S",        "sep=;",  "2.500", "007",  "é",    "表",
-        "😀",     "\ufeff",   "\u2028", "\33$B", "\x1a", "\x7f", "{\"S\":\"\"}",
+        "😀",    "\ufeff",   "\u2028", "\33$B", "\x1a", "\x7f", "{\"S\":\"\"}",
     };
     for (unsigned i = 0; i < pieces; i++)
         if (below(10) == 0)

@@ -12,8 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define LIT(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define LIT(text) {(const uint8_t *)(text), sizeof(text) - 1}
 
 static char root[64];
 

@@ -7,8 +7,7 @@
 
 #include "transfer/format/text.h"
 
-#define LIT(text)                                                                                  \
-    { (const uint8_t *)(text), sizeof(text) - 1 }
+#define LIT(text) {(const uint8_t *)(text), sizeof(text) - 1}
 
 /* The lines must be the same however the source splits the bytes into chunks. */
 struct pieces {
