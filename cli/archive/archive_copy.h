@@ -3,8 +3,6 @@
 #ifndef TC_CLI_ARCHIVE_ARCHIVE_COPY_H
 #define TC_CLI_ARCHIVE_ARCHIVE_COPY_H
 
-#include <stdbool.h>
-
 struct archive_copy_options {
     const char *root_key;
     bool verify;

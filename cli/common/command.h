@@ -7,7 +7,6 @@
 #ifndef TC_CLI_COMMON_COMMAND_H
 #define TC_CLI_COMMON_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #ifndef TC_CLI_COMMON_PROGRESS_H
 #define TC_CLI_COMMON_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct progress {

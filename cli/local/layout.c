@@ -22,9 +22,9 @@ static const struct {
 static const enum daemon_id additions[] = {DAEMON_BACKUP, DAEMON_STREAMS, DAEMON_TRIGGER,
                                            DAEMON_REPLICATOR, DAEMON_CONSOLE};
 
-_Static_assert(sizeof rows / sizeof rows[0] + sizeof additions / sizeof additions[0] ==
-                   DAEMON_KIND_COUNT,
-               "every kind of daemon needs a slot");
+static_assert(sizeof rows / sizeof rows[0] + sizeof additions / sizeof additions[0] ==
+                  DAEMON_KIND_COUNT,
+              "every kind of daemon needs a slot");
 
 static const struct daemon_kind relay_kind = {.name = "relay"};
 const struct layout_daemon layout_relay = {.kind = &relay_kind, .zone = 'a', .node = "links"};
@@ -373,7 +373,7 @@ const struct layout_daemon *layout_find(const struct layout *l, const char *node
 }
 
 bool layout_parse_regions(const char *list, struct layout_regions *ret_regions) {
-    _Static_assert(LAYOUT_REGION_BYTES == SCHEMA_REGION_BYTES_MAX + 1, "a name and its NUL");
+    static_assert(LAYOUT_REGION_BYTES == SCHEMA_REGION_BYTES_MAX + 1, "a name and its NUL");
     struct layout_regions r = {0};
     for (struct tc_slice rest = tc_slice_str(list); rest.len > 0; r.count++) {
         struct tc_slice name = tc_slice_cut(&rest, ',');

@@ -4,8 +4,6 @@
 
 #include "layout.h"
 
-#include <stdbool.h>
-
 enum {
     DRAIN_TIMEOUT_MS = 10000,
 };

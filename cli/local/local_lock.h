@@ -5,8 +5,6 @@
 
 #include "layout.h"
 
-#include <stdbool.h>
-
 /* Lock the cluster's directory until this process exits. If another process holds the lock,
  * print a message and wait. Fail at once if that process runs the cluster in the foreground. */
 bool local_lock_cluster(const struct layout *l);

@@ -3,8 +3,6 @@
 #ifndef TC_CLI_LOCAL_LOCAL_WATCH_H
 #define TC_CLI_LOCAL_LOCAL_WATCH_H
 
-#include <stdbool.h>
-
 /* Wait until the process has exited. Returns false at once if `pid` is not a process id. */
 bool local_watch_wait(const char *pid);
 

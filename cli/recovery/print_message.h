@@ -2,7 +2,6 @@
 #ifndef TC_CLI_RECOVERY_PRINT_MESSAGE_H
 #define TC_CLI_RECOVERY_PRINT_MESSAGE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* An error is prefixed with the name of the command. */

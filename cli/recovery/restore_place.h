@@ -8,7 +8,6 @@
 #include "cli/local/layout.h"
 #include "restore/recovery/offline_node.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 struct restore_place_options {

@@ -2,7 +2,6 @@
 #ifndef TC_CLI_SETUP_BALANCER_H
 #define TC_CLI_SETUP_BALANCER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

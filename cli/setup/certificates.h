@@ -13,8 +13,6 @@
 #include "balancer.h"
 #include "base/err.h"
 
-#include <stdbool.h>
-
 enum {
     CERTIFICATES_NODE_DAYS = 365,
 };

@@ -15,8 +15,8 @@ static const enum daemon_id sections[] = {
     DAEMON_AUTOADMIN, DAEMON_ARCHIVER,   DAEMON_SCRUBBER, DAEMON_BACKUP, DAEMON_STREAMS,
     DAEMON_TRIGGER,   DAEMON_REPLICATOR, DAEMON_CONSOLE};
 
-_Static_assert(sizeof sections / sizeof sections[0] == DAEMON_KIND_COUNT,
-               "every kind of daemon needs a section");
+static_assert(sizeof sections / sizeof sections[0] == DAEMON_KIND_COUNT,
+              "every kind of daemon needs a section");
 
 void init_config_address(const char *host, unsigned long port, struct tc_buf *ret_text) {
     tc_buf_printf(ret_text, strchr(host, ':') ? "[%s]:%lu" : "%s:%lu", host, port);

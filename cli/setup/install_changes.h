@@ -2,8 +2,6 @@
 #ifndef TC_CLI_SETUP_INSTALL_CHANGES_H
 #define TC_CLI_SETUP_INSTALL_CHANGES_H
 
-#include <stdbool.h>
-
 /* Compare the configuration directory that is already installed with the one about to be installed.
  * If they have no certificate authority in common, or if they name different storage nodes, print
  * the reason and return false. */

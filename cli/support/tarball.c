@@ -14,7 +14,7 @@ struct header {
     char path[TARBALL_PATH_BYTES], mode[8], user[8], group[8], size[12], time[12], checksum[8];
     char type, link[100], magic[6], version[2], unused[247];
 };
-_Static_assert(sizeof(struct header) == BLOCK_BYTES, "a header fills a block");
+static_assert(sizeof(struct header) == BLOCK_BYTES, "a header fills a block");
 
 static const uint8_t zeros[2 * BLOCK_BYTES];
 

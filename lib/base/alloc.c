@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <string.h>
 
 static void *checked(void *allocation) {
@@ -20,7 +20,7 @@ void *tc_calloc(size_t count, size_t size) {
 
 void *tc_realloc(void *old, size_t count, size_t size) {
     size_t bytes;
-    const bool overflows = __builtin_mul_overflow(count, size, &bytes);
+    const bool overflows = ckd_mul(&bytes, count, size);
     TC_ASSERT(!overflows);
     return checked(realloc(old, bytes ? bytes : 1));
 }

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 
 enum {
@@ -18,7 +19,7 @@ struct tc_arena_chunk {
     uint8_t data[];
 };
 
-_Static_assert(sizeof(struct tc_arena_chunk) % ALIGN == 0, "chunk data must stay aligned");
+static_assert(sizeof(struct tc_arena_chunk) % ALIGN == 0, "chunk data must stay aligned");
 
 void tc_arena_init(struct tc_arena *a, size_t max_bytes) {
     *a = (struct tc_arena){.max_bytes = max_bytes};
@@ -86,7 +87,7 @@ void *tc_arena_alloc(struct tc_arena *a, size_t len) {
 
 void *tc_arena_calloc(struct tc_arena *a, size_t count, size_t size) {
     size_t len;
-    if (__builtin_mul_overflow(count, size, &len))
+    if (ckd_mul(&len, count, size))
         return NULL;
     void *at = tc_arena_alloc(a, len);
     if (at)

@@ -8,7 +8,7 @@
 #ifndef TC_BASE_ASSERT_H
 #define TC_BASE_ASSERT_H
 
-_Noreturn void tc_assert_fail(const char *expr, const char *file, int line, const char *func);
+[[noreturn]] void tc_assert_fail(const char *expr, const char *file, int line, const char *func);
 
 #define TC_ASSERT(expr)                                                                            \
     (__builtin_expect(!!(expr), 1) ? (void)0 : tc_assert_fail(#expr, __FILE__, __LINE__, __func__))

@@ -1,7 +1,5 @@
 #include "base/crc32c.h"
 
-#include <stdbool.h>
-
 /* Bitwise CRC with the reflected polynomial 0x1EDC6F41: slow, but easy to verify. */
 #define STEP(c) (((c) >> 1) ^ (0x82f63b78u & (0u - ((c) & 1u))))
 

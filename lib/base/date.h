@@ -2,7 +2,6 @@
 #ifndef TC_BASE_DATE_H
 #define TC_BASE_DATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tc_date {

@@ -2,7 +2,6 @@
 #ifndef TC_BASE_LIST_H
 #define TC_BASE_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct tc_list {

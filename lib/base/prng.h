@@ -4,7 +4,6 @@
 #ifndef TC_BASE_PRNG_H
 #define TC_BASE_PRNG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tc_prng {

@@ -14,7 +14,7 @@ struct tc_slice tc_reader_bytes(struct tc_reader *r, uint64_t len) {
     return taken;
 }
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "integers are copied as they are stored");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "integers are copied as they are stored");
 
 static inline uint64_t read_little_endian(struct tc_reader *r, size_t count) {
     struct tc_slice s = tc_reader_bytes(r, count);

@@ -7,7 +7,6 @@
 #ifndef TC_BASE_SLICE_H
 #define TC_BASE_SLICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -18,7 +18,7 @@ enum {
     TAG_BYTES = 16,
     NONCE_BYTES = 12,
 };
-_Static_assert(TAG_OFFSET + TAG_BYTES == CRYPTO_STAMP_BYTES, "the layout of a stamp");
+static_assert(TAG_OFFSET + TAG_BYTES == CRYPTO_STAMP_BYTES, "the layout of a stamp");
 
 /* The state for either encrypting or decrypting. Keying a context costs more than processing a
  * small unit, so both contexts keep their keys until the generation or the salt changes. */

@@ -14,7 +14,7 @@
 
 #define LABEL           "root"
 #define DEVELOPMENT_KEY "tercet-published-development-key"
-_Static_assert(sizeof DEVELOPMENT_KEY - 1 == CRYPTO_KEY_BYTES, "the text is the key");
+static_assert(sizeof DEVELOPMENT_KEY - 1 == CRYPTO_KEY_BYTES, "the text is the key");
 
 /* A root key whose bytes are in this process. */
 struct local_key {

@@ -6,7 +6,6 @@
 #ifndef TC_DAEMON_KINDS_H
 #define TC_DAEMON_KINDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* `tercet status` shows the kinds in this order. The numbers are never stored or sent. */

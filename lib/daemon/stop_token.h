@@ -6,7 +6,6 @@
 #define TC_DAEMON_STOP_TOKEN_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct stop_token {

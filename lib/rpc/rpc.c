@@ -171,7 +171,7 @@ void rpc_stop(struct rpc *rpc) {
 void rpc_stats(const struct rpc *rpc, struct rpc_stats *ret_stats) {
     const uint64_t *from = (const uint64_t *)&rpc->stats;
     uint64_t *to = (uint64_t *)ret_stats;
-    _Static_assert(sizeof *ret_stats % sizeof *to == 0, "counters only");
+    static_assert(sizeof *ret_stats % sizeof *to == 0, "counters only");
     for (size_t i = 0; i < sizeof *ret_stats / sizeof *to; i++)
         to[i] = __atomic_load_n(&from[i], __ATOMIC_RELAXED);
 }

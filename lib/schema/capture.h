@@ -4,8 +4,6 @@
 
 #include "proto/table.pb-c.h"
 
-#include <stdbool.h>
-
 /* Return true if the table's groups must record changes for this capture. */
 bool schema_wants_capture(const Tercet__Pb__TableDescriptor *d, const Tercet__Pb__Capture *c);
 /* Return true if the capture is ENABLING or DISABLING. */

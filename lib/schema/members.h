@@ -5,8 +5,6 @@
 #include "base/slice.h"
 #include "proto/table.pb-c.h"
 
-#include <stdbool.h>
-
 enum {
     SCHEMA_MEMBERS_MAX = 16,
     SCHEMA_REGION_BYTES_MAX = 32,

@@ -4,8 +4,6 @@
 
 #include "proto/table.pb-c.h"
 
-#include <stdbool.h>
-
 /* Return true if the table or one of its streams has a resource policy. */
 static inline bool schema_has_policy(const Tercet__Pb__TableDescriptor *d) {
     for (size_t i = 0; i < d->n_captures; i++)

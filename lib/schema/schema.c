@@ -51,10 +51,10 @@ static enum index_projection projection_of(const Tercet__Pb__IndexDescriptor *x)
     return INDEX_ALL;
 }
 
-_Static_assert((int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_COSINE == INDEX_COSINE &&
-                   (int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_EUCLIDEAN == INDEX_EUCLIDEAN &&
-                   (int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_DOT_PRODUCT == INDEX_DOT_PRODUCT,
-               "records and schemas number the distance functions alike");
+static_assert((int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_COSINE == INDEX_COSINE &&
+                  (int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_EUCLIDEAN == INDEX_EUCLIDEAN &&
+                  (int)TERCET__PB__VECTOR_DISTANCE__DISTANCE_DOT_PRODUCT == INDEX_DOT_PRODUCT,
+              "records and schemas number the distance functions alike");
 
 static bool add_vector(struct index_schema *s, const Tercet__Pb__VectorDefinition *v,
                        struct index_vector *ret) {

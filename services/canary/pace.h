@@ -9,7 +9,6 @@
 #ifndef TC_SERVICES_CANARY_PACE_H
 #define TC_SERVICES_CANARY_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct pace {

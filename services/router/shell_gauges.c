@@ -53,7 +53,7 @@ void gauges_bind(const struct router_metrics *m, struct gauge_sources sources) {
         {m->route_tables, false, offsetof(struct route_stats, tables)},
         {m->route_partitions, false, offsetof(struct route_stats, partitions)},
     };
-    _Static_assert(sizeof rows / sizeof rows[0] <= 16, "one gauge a row");
+    static_assert(sizeof rows / sizeof rows[0] <= 16, "one gauge a row");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         gauges[i] = (struct gauge){sources, rows[i].http, rows[i].offset};
         daemon_metric_set_read(rows[i].metric, read_gauge, &gauges[i]);

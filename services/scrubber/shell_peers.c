@@ -14,8 +14,8 @@ enum {
     ADMISSION_WAIT_MS = 30000,
 };
 
-_Static_assert((int)REGIONS_MEMBERS_MAX >= (int)SCHEMA_MEMBERS_MAX, "a session has all members");
-_Static_assert(4 * REGIONS_RENEW_MS < GLOBAL_HOLD_MS, "a hold outlasts several failed renewals");
+static_assert((int)REGIONS_MEMBERS_MAX >= (int)SCHEMA_MEMBERS_MAX, "a session has all members");
+static_assert(4 * REGIONS_RENEW_MS < GLOBAL_HOLD_MS, "a hold outlasts several failed renewals");
 
 /* During a shutdown, only the releases are still sent. */
 static tc_err call_replicator(void *user, const Tercet__Pb__RegionRequest *request,

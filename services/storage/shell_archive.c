@@ -12,7 +12,7 @@ enum {
     IN_PLACE_BYTES_MAX = 64 << 10, /* the offer thread packs more entries than this */
 };
 
-_Static_assert((int)FAILOVER_SERVERS_MAX >= (int)DAEMON_ADDRS_MAX, "every archiver has a slot");
+static_assert((int)FAILOVER_SERVERS_MAX >= (int)DAEMON_ADDRS_MAX, "every archiver has a slot");
 
 struct shell_offer {
     struct shell *shell;

@@ -39,7 +39,7 @@ struct shell_binding {
         return fn##_of(s, request, a);                                                             \
     }                                                                                              \
     static tc_err fn##_of(struct shell *s, const Tercet__Pb__##Request *req,                       \
-                          __attribute__((unused)) struct response *a)
+                          [[maybe_unused]] struct response *a)
 
 static struct shell_pending *respond_later(struct response *a) {
     a->later = true;

@@ -10,7 +10,6 @@
 #include "rpc/role.h"
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 
 bool shell_rights_allow(enum rpc_role role, const ProtobufCMessage *request);
 

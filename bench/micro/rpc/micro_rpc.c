@@ -105,7 +105,7 @@ static void run_echo(struct bench *b, bool unary, uint64_t outstanding) {
 static const struct rpc_config config = {.self = {"bench", "bench", "bench", ""}};
 
 /* The server process: send the port number to the parent, then serve until killed. */
-static _Noreturn void run_server(int port_fd) {
+[[noreturn]] static void run_server(int port_fd) {
     struct rpc *rpc = NULL;
     struct rpc_server *server = NULL;
     struct rpc_method echo = {"/bench/Echo", method_echo, NULL};

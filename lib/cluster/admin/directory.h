@@ -2,8 +2,6 @@
 #ifndef TC_CLUSTER_ADMIN_DIRECTORY_H
 #define TC_CLUSTER_ADMIN_DIRECTORY_H
 
-#include <stdbool.h>
-
 enum {
     DIRECTORY_PATH_BYTES_MAX = 1024,
 };

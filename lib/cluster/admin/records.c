@@ -95,7 +95,7 @@ void records_close(struct records *r) {
 }
 
 const char *records_table_name(const struct records *r, uint64_t table_id) {
-    static _Thread_local char number[24];
+    static thread_local char number[24];
     const struct records_name key = {.table_id = table_id};
     if (table_id == SYSTEM_TABLE_ID)
         return "system";

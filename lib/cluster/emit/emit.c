@@ -11,7 +11,7 @@ enum {
     LINE_DEPTH_MAX = 2, /* objects in arrays up to this depth begin a line */
 };
 
-static _Thread_local struct writer {
+static thread_local struct writer {
     struct tc_buf *out; /* NULL: standard output */
     struct tc_buf text;
     size_t depth;

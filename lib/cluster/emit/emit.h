@@ -9,7 +9,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Append this thread's documents to `out` instead of printing them; NULL restores the default. An

@@ -17,8 +17,8 @@ enum {
     CONFLICT_NS_MAX = 64000000,
 };
 
-_Static_assert(sizeof(Tercet__Pb__GroupRequest) <= sizeof(Tercet__Pb__ItemRequest),
-               "global tables do not enlarge the calls of clients");
+static_assert(sizeof(Tercet__Pb__GroupRequest) <= sizeof(Tercet__Pb__ItemRequest),
+              "global tables do not enlarge the calls of clients");
 
 static void send_attempt(struct route *r, struct route_call *c);
 

@@ -6,7 +6,6 @@
 #ifndef TC_CLUSTER_STATUS_DEPLOYMENT_H
 #define TC_CLUSTER_STATUS_DEPLOYMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

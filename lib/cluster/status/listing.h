@@ -8,8 +8,6 @@
 #ifndef TC_CLUSTER_STATUS_LISTING_H
 #define TC_CLUSTER_STATUS_LISTING_H
 
-#include <stdbool.h>
-
 enum {
     LISTING_BYTES_MAX = 1 << 20,
 };

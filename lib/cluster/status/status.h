@@ -17,8 +17,6 @@
 #include "proto/health.pb-c.h"
 #include "proto/region.pb-c.h"
 
-#include <stdbool.h>
-
 enum {
     STATUS_NAME_BYTES = 129,
     STATUS_TEXT_BYTES = 512,

@@ -20,7 +20,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CLOCKS_OFF_NS   2000000000    /* a clock that is further off counts as wrong */

@@ -14,7 +14,6 @@
 #ifndef TC_CORE_CLOCKS_FOLLOWER_H
 #define TC_CORE_CLOCKS_FOLLOWER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -77,7 +77,7 @@ static const char reserved[][RESERVED_BYTES] = {
 };
 /* clang-format on */
 
-_Static_assert(sizeof reserved / sizeof *reserved == RESERVED_COUNT, "the guide lists 573");
+static_assert(sizeof reserved / sizeof *reserved == RESERVED_COUNT, "the guide lists 573");
 
 /* Compare word, converted to upper case, with entry. word must be shorter than RESERVED_BYTES. */
 static int compare_reserved_word(struct tc_slice word, const char *entry) {

@@ -2,7 +2,6 @@
 #ifndef TC_CORE_EXPR_SORT_H
 #define TC_CORE_EXPR_SORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef bool (*expr_less)(const void *base, size_t a, size_t b);

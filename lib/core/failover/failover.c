@@ -5,8 +5,7 @@
 
 #define RETRY_NS (FAILOVER_RETRY_MS * UINT64_C(1000000))
 
-_Static_assert((int)FAILOVER_SERVERS_MAX <= (int)RENDEZVOUS_SERVERS_MAX,
-               "too many servers to rank");
+static_assert((int)FAILOVER_SERVERS_MAX <= (int)RENDEZVOUS_SERVERS_MAX, "too many servers to rank");
 
 /* Return the server's failure record, or NULL if its last request did not fail. */
 static struct failover_failure *find_failure(struct failover *f, uint64_t id) {

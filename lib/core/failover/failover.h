@@ -12,7 +12,6 @@
 #ifndef TC_CORE_FAILOVER_H
 #define TC_CORE_FAILOVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

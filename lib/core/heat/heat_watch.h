@@ -15,8 +15,6 @@
 
 #include "core/heat/heat.h"
 
-#include <stdbool.h>
-
 enum {
     HEAT_WATCH_AGE_S = 600, /* older samples are not reported */
     HEAT_WATCH_TOP_MAX = 10,

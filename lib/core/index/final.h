@@ -4,7 +4,6 @@
 #ifndef TC_CORE_INDEX_FINAL_H
 #define TC_CORE_INDEX_FINAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 static inline uint64_t index_final_version(uint64_t schema_version) {

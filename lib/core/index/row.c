@@ -124,9 +124,9 @@ bool index_base_key(const struct index_schema *s, struct tc_slice item, struct t
 
 /* ---- projection */
 
-_Static_assert(2 + 2 * INDEX_KEY_ATTRS_MAX + INDEX_ATTRIBUTES_MAX < 0x80 &&
-                   4 + INDEX_FILTERS_MAX + INDEX_ATTRIBUTES_MAX < 0x80,
-               "the number of projected attributes is a varint of one byte");
+static_assert(2 + 2 * INDEX_KEY_ATTRS_MAX + INDEX_ATTRIBUTES_MAX < 0x80 &&
+                  4 + INDEX_FILTERS_MAX + INDEX_ATTRIBUTES_MAX < 0x80,
+              "the number of projected attributes is a varint of one byte");
 
 static bool has_attr_named(const struct index_attr *attrs, size_t count, struct tc_slice name) {
     for (size_t i = 0; i < count; i++)

@@ -5,8 +5,8 @@
 #include "core/item/item_cursor.h"
 #include "core/number/number_float.h"
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
-               "a packed vector is an array of this machine's floats");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+              "a packed vector is an array of this machine's floats");
 
 /* Take the next element of a list if it is a number. This is much faster than item_next. */
 static inline bool take_number(struct item_cursor *c, struct tc_slice *ret_number) {

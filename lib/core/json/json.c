@@ -4,6 +4,8 @@
 #include "base/assert.h"
 #include "core/json/json_private.h"
 
+#include <stdckdint.h>
+
 struct json_reader json_reader(struct tc_slice bytes, struct tc_arena *arena, unsigned depth_max) {
     TC_ASSERT(depth_max <= JSON_DEPTH_MAX && arena != NULL);
     static const uint8_t nothing[1];
@@ -204,8 +206,7 @@ tc_err json_integer(struct json_reader *r, int64_t min, int64_t max, int64_t *re
         if (text.data[i] < '0' || text.data[i] > '9')
             return TC_ELIMIT;
         const int digit = text.data[i] - '0';
-        if (__builtin_mul_overflow(v, 10, &v) ||
-            __builtin_add_overflow(v, negative ? -digit : digit, &v))
+        if (ckd_mul(&v, v, 10) || ckd_add(&v, v, negative ? -digit : digit))
             return TC_ELIMIT;
     }
     if (v < min || v > max)

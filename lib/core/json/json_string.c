@@ -7,7 +7,7 @@
 typedef int8_t bytes16 __attribute__((vector_size(16)));
 typedef uint64_t words2 __attribute__((vector_size(16)));
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "a word's first byte is its lowest");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "a word's first byte is its lowest");
 
 /* Return the first quote, backslash, control character or non-ASCII byte, or else `end`. */
 static inline const uint8_t *skip_plain(const uint8_t *at, const uint8_t *end) {

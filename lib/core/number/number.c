@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "core/number/number_private.h"
 
-_Static_assert(EXPONENT_BIAS + NUMBER_EXPONENT_MAX == 255, "the exponent fills one byte");
+static_assert(EXPONENT_BIAS + NUMBER_EXPONENT_MAX == 255, "the exponent fills one byte");
 
 tc_err number__fail(enum number_fault fault, enum number_fault *ret_fault) {
     if (ret_fault)

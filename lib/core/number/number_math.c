@@ -2,6 +2,8 @@
 #include "base/assert.h"
 #include "core/number/number_private.h"
 
+#include <stdckdint.h>
+
 /* Arithmetic uses one slot per decimal position across the entire valid range. Slot 0 is the last
  * digit of the smallest magnitude, and the top slot holds a carry out of the largest. */
 enum {
@@ -150,7 +152,7 @@ static tc_err to_magnitude(const struct number_digits *d, uint64_t *ret_value) {
         return TC_ELIMIT;
     for (int i = 0; d->count > 0 && i <= d->exponent; i++) {
         const uint64_t digit = i < (int)d->count ? d->digit[i] : 0;
-        if (__builtin_mul_overflow(v, 10u, &v) || __builtin_add_overflow(v, digit, &v))
+        if (ckd_mul(&v, v, 10u) || ckd_add(&v, v, digit))
             return TC_ELIMIT;
     }
     *ret_value = v;
@@ -173,5 +175,5 @@ tc_err number_ceil_u64(struct tc_slice number, uint64_t *ret_value) {
     if (fraction)
         d.count = whole;
     TC_TRY(to_magnitude(&d, ret_value));
-    return __builtin_add_overflow(*ret_value, fraction, ret_value) ? TC_ELIMIT : TC_OK;
+    return ckd_add(ret_value, *ret_value, fraction) ? TC_ELIMIT : TC_OK;
 }

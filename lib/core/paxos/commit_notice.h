@@ -6,8 +6,6 @@
 #ifndef TC_CORE_PAXOS_COMMIT_NOTICE_H
 #define TC_CORE_PAXOS_COMMIT_NOTICE_H
 
-#include <stdbool.h>
-
 struct paxos;
 
 enum {

@@ -8,8 +8,8 @@ enum {
     SEED_NODE = 2,
 };
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ && sizeof(struct tc_hash128) == 16,
-               "a hash in memory is its low and high halves in little-endian order");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ && sizeof(struct tc_hash128) == 16,
+              "a hash in memory is its low and high halves in little-endian order");
 
 static struct tc_hash128 record_hash(struct perkle *t, const struct perkle_node *n) {
     const struct perkle_record stored = perkle__record(n);

@@ -3,9 +3,9 @@
 
 #include "base/reader.h"
 
-_Static_assert(PERKLE_KEY_BYTES_MAX <= UINT16_MAX, "path_len holds the length of any key");
-_Static_assert(offsetof(struct tc_blob, data) % _Alignof(struct tc_hash128) == 0,
-               "the arrays of a node are aligned");
+static_assert(PERKLE_KEY_BYTES_MAX <= UINT16_MAX, "path_len holds the length of any key");
+static_assert(offsetof(struct tc_blob, data) % alignof(struct tc_hash128) == 0,
+              "the arrays of a node are aligned");
 
 /* ---- building */
 

@@ -12,7 +12,6 @@
 #ifndef TC_CORE_PLAN_LEASE_H
 #define TC_CORE_PLAN_LEASE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PLAN_LEASE_NS       UINT64_C(5000000000)

@@ -25,7 +25,7 @@ enum {
 #define ALL_ASKED_NS UINT64_C(100000000)  /* routers out of tokens report within this */
 #define OUTAGE_NS    UINT64_C(5000000000) /* a longer gap between reports means a gac outage */
 
-_Static_assert((int)QUOTA_GACS_MAX <= (int)RENDEZVOUS_SERVERS_MAX, "too many gacs to rank");
+static_assert((int)QUOTA_GACS_MAX <= (int)RENDEZVOUS_SERVERS_MAX, "too many gacs to rank");
 
 struct router {
     uint64_t hash; /* of the name */

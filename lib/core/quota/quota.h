@@ -24,8 +24,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 enum {
     QUOTA_ROUTERS_MAX = 4096,
     QUOTA_GACS_MAX = 64,

@@ -264,6 +264,6 @@ bool reshape_is_urgent(enum reshape_step step) {
 const char *reshape_step_name(enum reshape_step step) {
     static const char *const names[] = {"asked",     "aligning", "sealing", "making",
                                         "recording", "retiring", "done",    "refused"};
-    _Static_assert(sizeof names / sizeof names[0] == RESHAPE_STEPS, "one name for each step");
+    static_assert(sizeof names / sizeof names[0] == RESHAPE_STEPS, "one name for each step");
     return (unsigned)step < RESHAPE_STEPS ? names[step] : "unknown";
 }

@@ -34,7 +34,6 @@
 #include "base/err.h"
 #include "base/trace.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -4,7 +4,6 @@
 #ifndef TC_DAEMON_CONFIG_EXTRA_NODES_H
 #define TC_DAEMON_CONFIG_EXTRA_NODES_H
 
-#include <stdbool.h>
 #include <string.h>
 
 enum {

@@ -6,6 +6,7 @@
 #include "daemon/discovery.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -61,14 +62,13 @@ static bool parse_number(const char *text, const struct unit *units, size_t unit
     uint64_t v = 0;
     const char *at = text;
     for (; *at >= '0' && *at <= '9'; at++)
-        if (__builtin_mul_overflow(v, 10U, &v) ||
-            __builtin_add_overflow(v, (uint64_t)(*at - '0'), &v))
+        if (ckd_mul(&v, v, 10U) || ckd_add(&v, v, (uint64_t)(*at - '0')))
             return false;
     if (at == text)
         return false;
     for (size_t i = 0; i < unit_count; i++)
         if (strcmp(at, units[i].name) == 0)
-            return !__builtin_mul_overflow(v, units[i].factor, ret_value);
+            return !ckd_mul(ret_value, v, units[i].factor);
     return false;
 }
 

@@ -12,8 +12,6 @@
 #include "base/arena.h"
 #include "proto/health.pb-c.h"
 
-#include <stdbool.h>
-
 /* Only the names of the kinds are sent and stored. */
 enum event_kind {
     EVENT_ELECTION,

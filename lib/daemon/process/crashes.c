@@ -1,6 +1,5 @@
 #include "daemon/process/crashes.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

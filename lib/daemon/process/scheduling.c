@@ -145,7 +145,7 @@ void daemon_sched_mark_bulk(void) {
 
 /* Linux charges a thread for its time, and checks its slice, whenever its CPU clock is read. */
 void daemon_sched_allow_preemption(void) {
-    static _Thread_local uint64_t checked_ns;
+    static thread_local uint64_t checked_ns;
     const uint64_t now_ns = posix_mono_ns();
     if (now_ns - checked_ns < BATCH_SLICE_NS / 2)
         return;

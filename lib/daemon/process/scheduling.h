@@ -10,7 +10,6 @@
 #ifndef TC_DAEMON_PROCESS_SCHEDULING_H
 #define TC_DAEMON_PROCESS_SCHEDULING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon_sched {

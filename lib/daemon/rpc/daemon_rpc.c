@@ -46,8 +46,8 @@ static void bind_metrics(struct daemon_rpc *r) {
         {r->metrics.peers_up, offsetof(struct rpc_stats, peers_up)},
         {r->metrics.conns_open, offsetof(struct rpc_stats, conns_open)},
     };
-    _Static_assert(sizeof rows / sizeof rows[0] == sizeof r->gauges / sizeof r->gauges[0],
-                   "every total is exported");
+    static_assert(sizeof rows / sizeof rows[0] == sizeof r->gauges / sizeof r->gauges[0],
+                  "every total is exported");
     daemon_metric_set_read(r->metrics.certificate_end_seconds, read_certificate_end, r);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         TC_ASSERT(rows[i].metric != NULL);

@@ -17,7 +17,7 @@ static const struct archive__frame BUNDLE_FRAME = {BUNDLE_MAGIC, VERSION, FOOTER
 void archive_piece_encode(const struct archive_segment *s, struct tc_buf *pieces) {
     const uint64_t words[] = {s->group_id,    s->first,    s->last,    s->chain_before,
                               s->chain_after, s->first_ms, s->last_ms, s->entries.len};
-    _Static_assert(sizeof words == ARCHIVE_PIECE_HEADER_BYTES, "header of a piece");
+    static_assert(sizeof words == ARCHIVE_PIECE_HEADER_BYTES, "header of a piece");
     archive__append_words(pieces, words, sizeof words / sizeof *words);
     tc_buf_append_slice(pieces, s->entries);
 }

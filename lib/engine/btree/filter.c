@@ -19,9 +19,9 @@ enum {
     PROBE_SHIFT = 23, /* leaves the 9 bits that select a bit of the line */
 };
 
-_Static_assert(4 + BTREE_KEY_BYTES_MAX + BTREE_FILTER_KEYS * BITS_PER_KEY / 8 + LINE_BYTES <=
-                   BTREE_CELL_BYTES_MAX(BTREE_TRAILER_BYTES),
-               "a filter item stays in its leaf");
+static_assert(4 + BTREE_KEY_BYTES_MAX + BTREE_FILTER_KEYS * BITS_PER_KEY / 8 + LINE_BYTES <=
+                  BTREE_CELL_BYTES_MAX(BTREE_TRAILER_BYTES),
+              "a filter item stays in its leaf");
 
 uint64_t btree__filter_hash(struct tc_slice key) {
     return tc_hash64(key, FILTER_SEED);

@@ -70,7 +70,7 @@
 #include "crypto/cipher.h"
 #include "engine/btree/btree.h"
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "pages are used as they lie on disk");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "pages are used as they lie on disk");
 
 #define BTREE_PAGE_MAGIC        0x50424354u
 #define BTREE_SUPER_MAGIC       0x53424354u
@@ -156,24 +156,23 @@ struct btree_super {
 #define BTREE_CELL_BYTES_MAX(trailer) (BTREE_ROOM_BYTES(trailer) / 2 - BTREE_SLOT_BYTES)
 #define BTREE_DEPTH_MAX               32u
 
-_Static_assert(sizeof(struct btree_page) == 48, "page header");
-_Static_assert(offsetof(struct btree_page, page) == 24, "page header");
-_Static_assert(offsetof(struct btree_page, count) == 30, "page header");
-_Static_assert(offsetof(struct btree_page, run_bytes) == 40, "page header");
-_Static_assert(sizeof(struct btree_slot) == 8, "slot");
-_Static_assert(sizeof(struct btree_run_ref) == 32, "run reference");
-_Static_assert(sizeof(struct btree_super) == BTREE_PAGE_BYTES, "superblock");
-_Static_assert(offsetof(struct btree_super, index) == 64, "superblock");
-_Static_assert(offsetof(struct btree_super, sums) == 128, "superblock");
-_Static_assert(offsetof(struct btree_super, blob) == 4224, "superblock");
-_Static_assert(sizeof(((struct btree_super *)0)->blob) >=
-                   BTREE_BLOB_BYTES_MAX + BTREE_TRAILER_BYTES,
-               "blob fits");
-_Static_assert(BTREE_KEY_BYTES_MAX + 4 + BTREE_REF_BYTES <=
-                   BTREE_CELL_BYTES_MAX(BTREE_TRAILER_BYTES),
-               "long keys fit");
-_Static_assert(3 * (BTREE_KEY_BYTES_MAX + 16) <= BTREE_ROOM_BYTES(BTREE_TRAILER_BYTES),
-               "three children at least");
-_Static_assert(BTREE_PAGE_BYTES <= 32768, "offsets fit 16 bits");
+static_assert(sizeof(struct btree_page) == 48, "page header");
+static_assert(offsetof(struct btree_page, page) == 24, "page header");
+static_assert(offsetof(struct btree_page, count) == 30, "page header");
+static_assert(offsetof(struct btree_page, run_bytes) == 40, "page header");
+static_assert(sizeof(struct btree_slot) == 8, "slot");
+static_assert(sizeof(struct btree_run_ref) == 32, "run reference");
+static_assert(sizeof(struct btree_super) == BTREE_PAGE_BYTES, "superblock");
+static_assert(offsetof(struct btree_super, index) == 64, "superblock");
+static_assert(offsetof(struct btree_super, sums) == 128, "superblock");
+static_assert(offsetof(struct btree_super, blob) == 4224, "superblock");
+static_assert(sizeof(((struct btree_super *)0)->blob) >= BTREE_BLOB_BYTES_MAX + BTREE_TRAILER_BYTES,
+              "blob fits");
+static_assert(BTREE_KEY_BYTES_MAX + 4 + BTREE_REF_BYTES <=
+                  BTREE_CELL_BYTES_MAX(BTREE_TRAILER_BYTES),
+              "long keys fit");
+static_assert(3 * (BTREE_KEY_BYTES_MAX + 16) <= BTREE_ROOM_BYTES(BTREE_TRAILER_BYTES),
+              "three children at least");
+static_assert(BTREE_PAGE_BYTES <= 32768, "offsets fit 16 bits");
 
 #endif

@@ -153,7 +153,7 @@ static void append_cell(struct btree_page *p, const struct btree_cell *c) {
 
 /* Compact the page, keeping only the first count cells. */
 static void compact_page(struct btree_page *p, uint32_t count) {
-    _Alignas(16) uint8_t copy[BTREE_PAGE_BYTES];
+    alignas(16) uint8_t copy[BTREE_PAGE_BYTES];
     const struct btree_page *old = btree_page_of(copy);
     memcpy(copy, p, BTREE_PAGE_BYTES);
     p->count = 0;

@@ -38,7 +38,7 @@ void btree_snapshot_unpin(struct btree *t, struct btree_snapshot *s) {
 }
 
 const struct btree_sums *btree_snapshot_sums(const struct btree_snapshot *s) {
-    _Static_assert(sizeof(struct btree_sums) == sizeof s->version->super.sums, "one layout");
+    static_assert(sizeof(struct btree_sums) == sizeof s->version->super.sums, "one layout");
     return (const struct btree_sums *)(const void *)s->version->super.sums;
 }
 

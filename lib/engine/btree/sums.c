@@ -11,7 +11,7 @@ struct btree_item_hash btree_item_hash(struct tc_slice key, struct tc_slice valu
     return (struct btree_item_hash){.lo = h.lo, .hi = h.hi, .bucket = (uint32_t)(k >> 56)};
 }
 
-_Static_assert(BTREE_BUCKET_COUNT == 256, "the bucket is the top byte of the key's hash");
+static_assert(BTREE_BUCKET_COUNT == 256, "the bucket is the top byte of the key's hash");
 
 void btree_sums_add(struct btree_sums *s, const struct btree_item_hash *h) {
     s->sum[2 * h->bucket] += h->lo;

@@ -10,8 +10,8 @@ enum {
     HASH_BYTES = 17, /* u64 lo | u64 hi | u8 bucket */
 };
 
-_Static_assert(BTREE_KEY_BYTES_MAX + BTREE_VALUE_BYTES_MAX <= ROWSET_ROW_BYTES_MAX,
-               "a row set holds every row that a replica can hold");
+static_assert(BTREE_KEY_BYTES_MAX + BTREE_VALUE_BYTES_MAX <= ROWSET_ROW_BYTES_MAX,
+              "a row set holds every row that a replica can hold");
 
 /* ---- writing */
 

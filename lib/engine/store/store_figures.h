@@ -6,7 +6,6 @@
 #include "core/clocks/clocks.h"
 #include "core/disk/disk.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,8 +2,8 @@
 
 #include "core/index/index.h"
 
-_Static_assert(INT32_MAX / VECTOR_CODE_MAX / VECTOR_QUERY_MAX >= INDEX_DIMENSIONS_MAX,
-               "a dot product fits in 32 bits");
+static_assert(INT32_MAX / VECTOR_CODE_MAX / VECTOR_QUERY_MAX >= INDEX_DIMENSIONS_MAX,
+              "a dot product fits in 32 bits");
 
 int32_t vector_kernel_portable(const int16_t *query, const int8_t *code, size_t count,
                                const int8_t *upcoming) {

@@ -7,7 +7,7 @@ enum {
     CONTEXT_OFFSET = 12, /* in the header: everything after the magic number and the checksums */
 };
 
-_Static_assert(WAL_ENCRYPTION_BYTES == CRYPTO_STAMP_BYTES + WAL_HASHES_BYTES, "see encrypt.h");
+static_assert(WAL_ENCRYPTION_BYTES == CRYPTO_STAMP_BYTES + WAL_HASHES_BYTES, "see encrypt.h");
 
 struct crypto_cipher *wal__cipher_new(const struct crypto_ring *ring,
                                       struct crypto_random *random) {

@@ -57,7 +57,7 @@ enum {
     WAL_ENCRYPTED_VERSION = 2,
 };
 
-_Static_assert((int)WAL_SEGMENT_HEADER_BYTES <= (int)TC_FS_SECTOR_BYTES, "a header must not tear");
+static_assert((int)WAL_SEGMENT_HEADER_BYTES <= (int)TC_FS_SECTOR_BYTES, "a header must not tear");
 
 struct wal_header {
     struct wal_record rec;

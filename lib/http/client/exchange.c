@@ -9,7 +9,7 @@
 #include <curl/curl.h>
 #include <limits.h>
 
-_Static_assert(HTTP_DETAIL_BYTES >= CURL_ERROR_SIZE, "libcurl writes the detail");
+static_assert(HTTP_DETAIL_BYTES >= CURL_ERROR_SIZE, "libcurl writes the detail");
 
 struct http_driver {
     CURLM *multi;

@@ -58,7 +58,7 @@ void restore_history__locks_free(struct tc_map *locks) {
 
 static tc_err decide_lock(struct reference *primary, struct restore_history_lock *l,
                           uint64_t table_id, struct tc_slice key) {
-    static _Thread_local struct txn_outcome o;
+    static thread_local struct txn_outcome o;
     struct tc_buf at = {0};
     struct tc_slice value;
     index_outcome_key(l->decoded.token, l->decoded.home_key, &at);

@@ -3,7 +3,6 @@
 #ifndef TC_RESTORE_RECOVERY_REPORTER_H
 #define TC_RESTORE_RECOVERY_REPORTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct recovery_reporter {

@@ -2,7 +2,6 @@
 #ifndef TC_RESTORE_RECOVERY_RESTORE_TIME_H
 #define TC_RESTORE_RECOVERY_RESTORE_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -24,9 +24,9 @@ enum {
     TRIES_MAX = 10,
 };
 
-_Static_assert(PART_BYTES + 2 * ARCHIVE_KEY_BYTES_MAX + BTREE_VALUE_BYTES_MAX <=
-                   ARCHIVE_PART_BYTES_MAX,
-               "a part has room for the row that completes it");
+static_assert(PART_BYTES + 2 * ARCHIVE_KEY_BYTES_MAX + BTREE_VALUE_BYTES_MAX <=
+                  ARCHIVE_PART_BYTES_MAX,
+              "a part has room for the row that completes it");
 
 struct snapshot_writer {
     struct scrub_run *p;

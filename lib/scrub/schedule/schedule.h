@@ -14,7 +14,6 @@
 #ifndef TC_SCRUB_SCHEDULE_H
 #define TC_SCRUB_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

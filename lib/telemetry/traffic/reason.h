@@ -3,8 +3,6 @@
 #ifndef TC_TELEMETRY_TRAFFIC_REASON_H
 #define TC_TELEMETRY_TRAFFIC_REASON_H
 
-#include <stdbool.h>
-
 enum traffic_limit {
     TRAFFIC_LIMIT_KEY_RANGE,
     TRAFFIC_LIMIT_PROVISIONED,

@@ -3,8 +3,6 @@
 #ifndef TC_TRANSFER_IO_BUCKET_LIST_H
 #define TC_TRANSFER_IO_BUCKET_LIST_H
 
-#include <stdbool.h>
-
 /* Return true if name follows S3's naming rules. Such a name cannot escape from a directory. */
 bool transfer_is_bucket(const char *name);
 bool transfer_bucket_list_is_valid(const char *list);

@@ -11,8 +11,6 @@
 #ifndef TC_TRANSFER_IO_KEYS_H
 #define TC_TRANSFER_IO_KEYS_H
 
-#include <stdbool.h>
-
 enum {
     TRANSFER_NAME_BYTES_MAX = 1024,
     TRANSFER_DIRECTORY_BYTES_MAX = 255,

@@ -5,7 +5,7 @@
 #include "base/map_free.h"
 #include "model_private.h"
 
-_Static_assert(sizeof(struct model_group) <= 64, "the documented memory per partition");
+static_assert(sizeof(struct model_group) <= 64, "the documented memory per partition");
 
 static uint32_t link_of(const struct model *m, const struct model_group *g) {
     return (uint32_t)(g - m->groups) + 1;

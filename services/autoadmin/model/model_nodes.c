@@ -7,7 +7,7 @@ enum {
     NODE_GONE = UINT16_MAX,
 };
 
-_Static_assert((int)PLAN_NODES_MAX < (int)NODE_GONE, "a replica names its node in 16 bits");
+static_assert((int)PLAN_NODES_MAX < (int)NODE_GONE, "a replica names its node in 16 bits");
 
 /* ---- replicas */
 

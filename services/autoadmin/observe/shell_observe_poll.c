@@ -14,8 +14,8 @@ enum {
     /* A schema, two boundaries and a median, with spare room for groups with a split or locks. */
     REPORT_BYTES_MAX = INDEX_SCHEMA_BYTES_MAX + 5 * INDEX_KEY_BYTES_MAX,
 };
-_Static_assert(GROUPS_PER_CALL <= RPC_PAYLOAD_BYTES_MAX / REPORT_BYTES_MAX,
-               "the reports of one call fit in a message");
+static_assert(GROUPS_PER_CALL <= RPC_PAYLOAD_BYTES_MAX / REPORT_BYTES_MAX,
+              "the reports of one call fit in a message");
 
 /* Concurrent calls. Each array has an element for every node. */
 struct calls {

@@ -5,7 +5,7 @@
 #include "schema/capture.h"
 #include "stream/state.h"
 
-_Static_assert(RESHAPE_SHARDS_MAX == 16, "SHELL_SHARDS_REFUSAL states the limit");
+static_assert(RESHAPE_SHARDS_MAX == 16, "SHELL_SHARDS_REFUSAL states the limit");
 
 struct captured_group {
     struct tc_slice start, end;

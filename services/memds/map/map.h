@@ -43,8 +43,7 @@ enum {
 
 #define MAP_WARM_NS UINT64_C(2000000000)
 
-_Static_assert(MAP_ISOLATION_MS < MAP_TOMBSTONE_MS,
-               "alone for longer than removals are remembered");
+static_assert(MAP_ISOLATION_MS < MAP_TOMBSTONE_MS, "alone for longer than removals are remembered");
 
 struct map_time {
     uint64_t ns; /* monotonic; may stop while the machine is suspended */

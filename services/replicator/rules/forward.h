@@ -5,8 +5,6 @@
 
 #include "proto/region.pb-c.h"
 
-#include <stdbool.h>
-
 /* Names the region that the request came from. A router never forwards such a request again. */
 #define FORWARD_ORIGIN_HEADER "X-Tercet-Forwarded"
 

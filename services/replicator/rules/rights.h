@@ -6,8 +6,6 @@
 #include "proto/region.pb-c.h"
 #include "rpc/role.h"
 
-#include <stdbool.h>
-
 bool rights_has_one_operation(const Tercet__Pb__RegionRequest *q);
 /* For these, the request must have one operation. */
 bool rights_allow_region(const Tercet__Pb__RegionRequest *q);

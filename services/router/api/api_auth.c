@@ -70,10 +70,10 @@ static enum api_error error_of(enum sigv4_verdict verdict) {
     return API_INVALID_SIGNATURE;
 }
 
-_Static_assert(sizeof(struct http_header) == sizeof(struct sigv4_header) &&
-                   offsetof(struct http_header, value) == offsetof(struct sigv4_header, value) &&
-                   (int)SIGV4_HEADER_COUNT_MAX >= (int)HTTP_HEADER_COUNT_MAX,
-               "headers are handed over in place");
+static_assert(sizeof(struct http_header) == sizeof(struct sigv4_header) &&
+                  offsetof(struct http_header, value) == offsetof(struct sigv4_header, value) &&
+                  (int)SIGV4_HEADER_COUNT_MAX >= (int)HTTP_HEADER_COUNT_MAX,
+              "headers are handed over in place");
 
 static enum api_error reject(struct api__thread *thread, enum api_error error,
                              const char *message) {

@@ -9,7 +9,7 @@ enum {
     ROOTS_PER_RECORD = 32,
     ROOT_BYTES_MAX = 2 * KEY_BYTES_MAX + 256,
 };
-_Static_assert(ROOTS_PER_RECORD <= ITEM_BYTES_MAX / ROOT_BYTES_MAX, "a record is one item");
+static_assert(ROOTS_PER_RECORD <= ITEM_BYTES_MAX / ROOT_BYTES_MAX, "a record is one item");
 
 static tc_err not_started(struct stream_task *t, uint64_t group_id) {
     return STREAM_FAIL(t, TC_EPENDING, "group %" PRIu64 " has not started the capture yet",

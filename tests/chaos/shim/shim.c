@@ -10,7 +10,6 @@
 #include <linux/futex.h>
 #include <pthread.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -32,11 +31,11 @@ __attribute__((constructor)) static void attach(void) {
         control = page;
 }
 
-#define NEXT(name) ((__typeof__(&name))(uintptr_t)dlsym(RTLD_NEXT, #name))
+#define NEXT(name) ((typeof(&name))(uintptr_t)dlsym(RTLD_NEXT, #name))
 
 /* syscall() itself is replaced below. */
 static long kernel(long number, long a, long b, long c, long d, long e, long f) {
-    static __typeof__(&syscall) next;
+    static typeof(&syscall) next;
     if (next == NULL)
         next = NEXT(syscall);
     return next(number, a, b, c, d, e, f);
@@ -177,17 +176,16 @@ static clockid_t clock_of(const pthread_cond_t *cond) {
 
 int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict lock,
                            const struct timespec *restrict at) {
-    static __typeof__(&pthread_cond_timedwait) next;
+    static typeof(&pthread_cond_timedwait) next;
     if (next == NULL) /* an unversioned dlsym finds the pre-NPTL function */
-        next =
-            (__typeof__(next))(uintptr_t)dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
+        next = (typeof(next))(uintptr_t)dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
     struct timespec end = true_deadline(clock_of(cond), at);
     return next(cond, lock, &end);
 }
 
 int pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *lock, clockid_t id,
                            const struct timespec *at) {
-    static __typeof__(&pthread_cond_clockwait) next;
+    static typeof(&pthread_cond_clockwait) next;
     if (next == NULL)
         next = NEXT(pthread_cond_clockwait);
     struct timespec end = true_deadline(id, at);

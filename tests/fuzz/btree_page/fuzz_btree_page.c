@@ -52,7 +52,7 @@ static void modify_page(struct btree_page *p) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    static _Alignas(16) uint8_t page[BTREE_PAGE_BYTES];
+    alignas(16) static uint8_t page[BTREE_PAGE_BYTES];
     if (size > BTREE_PAGE_BYTES || size < BTREE_HEADER_BYTES)
         return 0;
     size_t head = size / 2;

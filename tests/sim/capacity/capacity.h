@@ -3,7 +3,6 @@
 #ifndef TC_TESTS_SIM_CAPACITY_H
 #define TC_TESTS_SIM_CAPACITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* core/fair: an overloaded node. */

@@ -70,7 +70,7 @@ static void init_streams(struct sim_cluster *c) {
         [SIM_STREAM_OPERATIONS] = "operations",
         [SIM_STREAM_CLIENT] = "client",
     };
-    _Static_assert(SIM_CLIENTS_MAX <= SIM_NODES_MAX, "every client has its own streams");
+    static_assert(SIM_CLIENTS_MAX <= SIM_NODES_MAX, "every client has its own streams");
     for (uint32_t kind = 0; kind < SIM_STREAM_COUNT; kind++)
         for (uint32_t i = 0; i < SIM_NODES_MAX; i++)
             c->streams[kind][i] = sim_stream(c->seed, names[kind], i);

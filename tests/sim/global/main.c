@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static _Noreturn void usage(void) {
+[[noreturn]] static void usage(void) {
     fputs("usage: tercet-sim-global [--seed FIRST] [--seeds N] [--scenario NAME] [--mutant NAME]\n"
           "                         [--trace] [--probes]\n"
           "The scenarios are listed in tests/sim/global/faults.c and scripts.c.\n",

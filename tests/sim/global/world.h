@@ -186,7 +186,7 @@ script_fn *script_named(const char *name);
 void trace(const struct region *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void trace_record(const struct region *r, const struct system_record *record);
 void trace_entry(const struct region *r, const struct group *g, const char *cause, unsigned keys);
-_Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* ---- items.c */
 

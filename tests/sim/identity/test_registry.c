@@ -74,7 +74,7 @@ static struct world {
     uint32_t step, stamps, rewinds, fault_percent;
 } w;
 
-static _Noreturn void fail(int line, const char *condition) {
+[[noreturn]] static void fail(int line, const char *condition) {
     fprintf(stderr, "seed %" PRIu64 ", step %u, line %d: %s\n", w.seed, w.step, line, condition);
     abort();
 }

@@ -3,7 +3,6 @@
 #ifndef TC_SIM_CONTEXT_H
 #define TC_SIM_CONTEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <ucontext.h>
 

@@ -190,7 +190,7 @@ static inline uint32_t below(struct tc_prng *p, uint64_t bound) {
 
 /* ---- main.c */
 
-_Noreturn void fail(const struct world *w, const char *format, ...)
+[[noreturn]] void fail(const struct world *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void trace(const struct world *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

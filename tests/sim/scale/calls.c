@@ -13,10 +13,10 @@ enum {
     NO_REPLICAS_PERMILLE = 850,
 };
 
-__typeof__(rpc_unary) __wrap_rpc_unary;
-__typeof__(rpc_unary_wait) __wrap_rpc_unary_wait;
-__typeof__(catalog_stores_find) __wrap_catalog_stores_find;
-__typeof__(catalog_move) __wrap_catalog_move;
+typeof(rpc_unary) __wrap_rpc_unary;
+typeof(rpc_unary_wait) __wrap_rpc_unary_wait;
+typeof(catalog_stores_find) __wrap_catalog_stores_find;
+typeof(catalog_move) __wrap_catalog_move;
 uint64_t __wrap_posix_mono_ns(void);
 uint64_t __wrap_posix_wall_ms(void);
 

@@ -10,11 +10,11 @@ enum {
     PAGE_BYTES = 1 << 20,
 };
 
-__typeof__(catalog_read) __wrap_catalog_read;
-__typeof__(catalog_read_page) __wrap_catalog_read_page;
-__typeof__(catalog_get) __wrap_catalog_get;
-__typeof__(catalog_write) __wrap_catalog_write;
-__typeof__(catalog_delete) __wrap_catalog_delete;
+typeof(catalog_read) __wrap_catalog_read;
+typeof(catalog_read_page) __wrap_catalog_read_page;
+typeof(catalog_get) __wrap_catalog_get;
+typeof(catalog_write) __wrap_catalog_write;
+typeof(catalog_delete) __wrap_catalog_delete;
 
 static struct tc_map *records_of(struct tc_slice kind) {
     struct tc_map *records = tc_map_get(&world.records, kind);

@@ -148,7 +148,7 @@ struct world {
 extern struct world world;
 
 /* Print the violated check and exit. */
-_Noreturn void world_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void world_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* ---- groups.c */
 /* Start the next store. */

@@ -2,7 +2,6 @@
 #ifndef TC_SIM_STORE_RUN_H
 #define TC_SIM_STORE_RUN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -21,8 +21,8 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
     return next(fd, message, flags);
 }
 
-static _Thread_local int sockets_without_event;
-static _Thread_local bool events_arrive_during_waits;
+static thread_local int sockets_without_event;
+static thread_local bool events_arrive_during_waits;
 
 /* Imitates ready sockets that hold no whole message. Each uses up one call that does not block. */
 grpc_event grpc_completion_queue_next(grpc_completion_queue *cq, gpr_timespec deadline,

@@ -23,7 +23,7 @@
 
 static EVP_PKEY *rsa, *ec, *other_ec;
 static struct webid *webid;
-static _Thread_local struct webid_diag diag;
+static thread_local struct webid_diag diag;
 static uint64_t now_s;
 
 static void append_parameter(struct tc_buf *out, const char *member, EVP_PKEY *key,

@@ -9,7 +9,7 @@ uint64_t paxos_chain(uint64_t group_id, uint64_t chain_before, const struct paxo
     uint64_t words[6] = {
         chain_before, group_id, e->index, e->ballot, (uint64_t)e->type << 32 | e->body_len,
         e->body_crc};
-    _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the hashed words are little-endian");
+    static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the hashed words are little-endian");
     return tc_hash64(tc_slice(words, sizeof words), CHAIN_SEED);
 }
 

@@ -3,7 +3,6 @@
 #define TC_ENGINE_STORE_CLUSTER_STATE_H
 
 #include "core/clocks/clocks.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct store_cluster {

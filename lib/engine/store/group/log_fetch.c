@@ -14,7 +14,7 @@ enum {
     RESPONSES_MAX = 1024, /* further retries get an unknown outcome, and are retried again */
 };
 
-_Static_assert((int)WINDOW_COUNT >= (int)PAXOS_MSG_ENTRIES_MAX, "a message fits a window");
+static_assert((int)WINDOW_COUNT >= (int)PAXOS_MSG_ENTRIES_MAX, "a message fits a window");
 
 enum fetch_state {
     FETCH_QUEUED,

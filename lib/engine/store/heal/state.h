@@ -2,7 +2,6 @@
 #ifndef TC_ENGINE_STORE_HEAL_STATE_H
 #define TC_ENGINE_STORE_HEAL_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Only a leader uses these fields. */

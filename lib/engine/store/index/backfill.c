@@ -300,8 +300,8 @@ static tc_err backfill_advance_with(struct store_outbox *o, struct backfill_task
 enum {
     EXPIRY_ROWS_MAX = 64, /* per entry */
 };
-_Static_assert((EXPIRY_ROWS_MAX + 2) * BTREE_KEY_BYTES_MAX <= PAXOS_BODY_BYTES_MAX,
-               "the expiry rows of the longest keys fit in one entry with the progress row");
+static_assert((EXPIRY_ROWS_MAX + 2) * BTREE_KEY_BYTES_MAX <= PAXOS_BODY_BYTES_MAX,
+              "the expiry rows of the longest keys fit in one entry with the progress row");
 
 /* Called for each scanned item. Returns false when the batch is full. */
 typedef bool visit_fn(struct store_outbox *o, const struct backfill_task *t, struct tc_slice key,

@@ -15,7 +15,7 @@ enum {
     CALL_BITS = 8, /* low bits of a token; the rest is the delivery's id */
 };
 
-_Static_assert(STORE_DELIVERY_CALLS_MAX <= 1 << CALL_BITS, "a call's number fits in a token");
+static_assert(STORE_DELIVERY_CALLS_MAX <= 1 << CALL_BITS, "a call's number fits in a token");
 
 struct delivery *store__delivery_new(const struct replica *r, enum delivery_kind kind) {
     struct delivery *d = calloc(1, sizeof *d);

@@ -32,9 +32,9 @@ enum {
     DELETIONS_MAX = ROWS_PER_TOMBSTONE * TOMBSTONE_BATCH,
 };
 
-_Static_assert((size_t)DELETIONS_MAX <= ENTRY_MUTATIONS_MAX &&
-                   BTREE_KEY_BYTES_MAX * DELETIONS_MAX <= PAXOS_BODY_BYTES_MAX / 4 * 3,
-               "a batch of deletions and its framing fit in one entry");
+static_assert((size_t)DELETIONS_MAX <= ENTRY_MUTATIONS_MAX &&
+                  BTREE_KEY_BYTES_MAX * DELETIONS_MAX <= PAXOS_BODY_BYTES_MAX / 4 * 3,
+              "a batch of deletions and its framing fit in one entry");
 
 /* ---- deleting many rows with one entry */
 

@@ -29,8 +29,8 @@ enum {
     TOMBSTONE_LAYOUT = 2,
 };
 
-_Static_assert(STORE_INDEX_ROWS_MAX *MUTATIONS_PER_ROW <= ENTRY_MUTATIONS_MAX,
-               "all rows of a request fit in one entry");
+static_assert(STORE_INDEX_ROWS_MAX * MUTATIONS_PER_ROW <= ENTRY_MUTATIONS_MAX,
+              "all rows of a request fit in one entry");
 
 /* The state of one request, for the duration of the call. */
 struct rows_op {

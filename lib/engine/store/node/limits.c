@@ -7,7 +7,7 @@
 #include "engine/store/request/scratch.h"
 #include "engine/store/store_private.h"
 
-#define FITS(bytes, limit, what) _Static_assert((size_t)(bytes) <= (size_t)(limit), what)
+#define FITS(bytes, limit, what) static_assert((size_t)(bytes) <= (size_t)(limit), what)
 
 enum {
     FRAMING_BYTES = 32, /* the lengths, ids and numbers that accompany one key or name */

@@ -5,7 +5,6 @@
 #include "base/buf.h"
 #include "engine/store/request/state.h"
 #include "engine/system/census.h"
-#include <stdbool.h>
 
 struct replica_report {
     uint64_t digest;      /* this replica's contribution to store_report.digest_sum */

@@ -14,9 +14,9 @@ enum {
     KEYS_RESERVE_BYTES = 192 << 10,
     REPLICATED_BYTES_MAX = PAXOS_BODY_BYTES_MAX - KEYS_RESERVE_BYTES,
 };
-_Static_assert((2 + INDEX_MUTATIONS_MAX + INDEX_GLOBAL_MAX + 1) * BTREE_KEY_BYTES_MAX <=
-                   KEYS_RESERVE_BYTES,
-               "the reserve must cover the keys and the framing");
+static_assert((2 + INDEX_MUTATIONS_MAX + INDEX_GLOBAL_MAX + 1) * BTREE_KEY_BYTES_MAX <=
+                  KEYS_RESERVE_BYTES,
+              "the reserve must cover the keys and the framing");
 
 static tc_err read_collection(struct replica *r, struct tc_slice key, struct store_derivation *d) {
     struct tc_buf at = {0};

@@ -27,8 +27,8 @@ enum {
         2 * STORE_SCRATCH_ITEM_KEYS * BTREE_KEY_BYTES_MAX + 2 * INDEX_OUTBOX_BYTES_MAX,
 };
 
-_Static_assert((TXN_BYTES_MAX / ITEM_BYTES_MAX + 2) * ITEM_ENCODED_BYTES_MAX <=
-                   STORE_SCRATCH_BYTES_MAX,
-               "the items of a transactional read fit, however large their encoding is");
+static_assert((TXN_BYTES_MAX / ITEM_BYTES_MAX + 2) * ITEM_ENCODED_BYTES_MAX <=
+                  STORE_SCRATCH_BYTES_MAX,
+              "the items of a transactional read fit, however large their encoding is");
 
 #endif

@@ -2,7 +2,6 @@
 #ifndef TC_ENGINE_STORE_ROLLBACK_STATE_H
 #define TC_ENGINE_STORE_ROLLBACK_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct replica_rollback {

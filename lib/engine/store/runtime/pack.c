@@ -4,10 +4,10 @@
 #include "base/crc32c.h"
 #include "engine/store/runtime/wire.h"
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
-               "messages are sent in their in-memory layout");
-_Static_assert(sizeof(struct store_pack_head) == 120, "no padding");
-_Static_assert(sizeof(struct store_pack_entry) == 40, "no padding");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+              "messages are sent in their in-memory layout");
+static_assert(sizeof(struct store_pack_head) == 120, "no padding");
+static_assert(sizeof(struct store_pack_entry) == 40, "no padding");
 
 enum {
     CRC_BYTES = sizeof(uint32_t), /* the checksum at the start of a header does not cover itself */

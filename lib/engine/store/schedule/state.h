@@ -5,7 +5,6 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "core/turns/turns.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

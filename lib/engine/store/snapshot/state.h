@@ -2,7 +2,6 @@
 #ifndef TC_ENGINE_STORE_SNAPSHOT_STATE_H
 #define TC_ENGINE_STORE_SNAPSHOT_STATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -28,7 +28,7 @@ static tc_err write_claim(struct txn_op *op, struct txn_outcome *claim, uint64_t
 }
 
 void store__txn_claim(struct txn_op *op) {
-    static _Thread_local struct txn_outcome claim;
+    static thread_local struct txn_outcome claim;
     uint64_t index = 0;
     (void)store__txn_state(op->r); /* starts the sweep that deletes old claims */
     tc_err err = store__txn_entry(op->r, &op->entry);

@@ -68,7 +68,7 @@ static void respond_with_outcome(struct txn_op *op, const struct txn_outcome *o)
 }
 
 bool store__txn_respond_if_decided(struct txn_op *op) {
-    static _Thread_local struct txn_outcome o;
+    static thread_local struct txn_outcome o;
     tc_err err = store__txn_find_outcome(op, &o);
     if (err == TC_ENOTFOUND)
         err = find_token(op, &o);
@@ -100,7 +100,7 @@ static struct tc_slice complete_item_units(const struct txn_op *op) {
 }
 
 tc_err store__txn_add_outcome(struct txn_op *op) {
-    static _Thread_local struct txn_outcome o;
+    static thread_local struct txn_outcome o;
     struct tc_buf key = {0}, value = {0};
     const size_t own = op->reply.n_parts;
     o = (struct txn_outcome){.hlc_ns = op->entry.hlc_ns, .part_count = own + op->req->n_parts};
@@ -129,7 +129,7 @@ void store__txn_fence(struct txn_op *op) {
 }
 
 void store__txn_status(struct txn_op *op) {
-    static _Thread_local struct txn_outcome o;
+    static thread_local struct txn_outcome o;
     tc_err err = store__txn_find_outcome(op, &o);
     if (err != TC_OK && err != TC_ENOTFOUND) {
         store__txn_respond_error(op, TC_EUNAVAILABLE);

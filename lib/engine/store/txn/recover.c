@@ -99,7 +99,7 @@ static void finish_parts(struct replica *r, struct tc_slice row_key, const struc
 
 tc_err store__txn_visit_outcomes(struct replica *r, const struct tc_buf *cursor,
                                  txn_visit_outcome *visit, void *user) {
-    static _Thread_local struct txn_outcome o;
+    static thread_local struct txn_outcome o;
     struct lsm_cursor c;
     struct tc_buf from = {0}, to = {0};
     struct tc_slice value;
@@ -149,7 +149,7 @@ static size_t scan_outcomes(struct replica *r) {
 /* One entry deletes all rows. If it is rejected, the next scan finds them again. Returns false
  * if the rows have to be read first. */
 static bool delete_outcomes(struct replica *r) {
-    static _Thread_local struct txn_outcome o;
+    static thread_local struct txn_outcome o;
     const struct txn_recovery *recovery = &r->txn.leader->recovery;
     struct tc_reader keys = tc_reader(tc_buf_slice(&recovery->deletable));
     uint64_t index = 0;

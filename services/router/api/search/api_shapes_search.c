@@ -6,7 +6,7 @@
 #include "router/api/decode/api_decode_private.h"
 #include "router/api/decode/api_shapes_private.h"
 
-_Static_assert(AT(api_search, page) == 0, "some rows have the offsets of api_read_page");
+static_assert(AT(api_search, page) == 0, "some rows have the offsets of api_read_page");
 
 static const struct api_field search_rows[] = {
     TABLE_ROW(api_read_page, API_REQUIRED | API_PLAIN_MESSAGE),

@@ -7,11 +7,10 @@
 #include "engine/system/system.h"
 #include "schema/indexes.h"
 
-_Static_assert((int)API_INSIGHTS_ALL ==
-                       (int)TERCET__PB__INSIGHTS_MODE__INSIGHTS_ACCESSED_AND_THROTTLED &&
-                   (int)API_INSIGHTS_THROTTLED ==
-                       (int)TERCET__PB__INSIGHTS_MODE__INSIGHTS_THROTTLED,
-               "a mode is written as it was asked for");
+static_assert((int)API_INSIGHTS_ALL ==
+                      (int)TERCET__PB__INSIGHTS_MODE__INSIGHTS_ACCESSED_AND_THROTTLED &&
+                  (int)API_INSIGHTS_THROTTLED == (int)TERCET__PB__INSIGHTS_MODE__INSIGHTS_THROTTLED,
+              "a mode is written as it was asked for");
 
 /* ---- the record ---- */
 

@@ -11,9 +11,9 @@
 enum {
     STEPS_MAX = 3 * EXPR_SEARCH_TESTS_MAX + EXPR_OPERATORS_MAX, /* BETWEEN has three steps */
 };
-_Static_assert((int)STEPS_MAX <= INDEX_SEARCH_STEPS_MAX &&
-                   EXPR_SEARCH_TESTS_MAX + 1 <= VECTOR_FILTER_DEPTH_MAX,
-               "storage accepts the filter of every valid condition");
+static_assert((int)STEPS_MAX <= INDEX_SEARCH_STEPS_MAX &&
+                  EXPR_SEARCH_TESTS_MAX + 1 <= VECTOR_FILTER_DEPTH_MAX,
+              "storage accepts the filter of every valid condition");
 
 static void *allocate(struct exec_search *s, size_t count, size_t bytes) {
     void *memory = tc_arena_calloc(s->op->req->arena, count, bytes);

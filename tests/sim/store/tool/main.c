@@ -200,7 +200,7 @@ static void print_summary(const struct totals *t, double real_s) {
         t->moves, t->joins, t->heals, t->splits, t->merges, t->restored, t->indexes, t->rows);
 }
 
-static _Noreturn void usage(void) {
+[[noreturn]] static void usage(void) {
     fputs("usage: tercet-sim-store [--seeds N] [--seed FIRST] [--stride K] [--scenario NAME]\n"
           "                        [--mutant NAME] [--trace] [--probes]\n"
           "  --seeds N        Run N seeds (default 50, or 1 if --seed is given).\n"

@@ -16,7 +16,7 @@ enum {
     RETRY_LIMIT_MS = 5000,
 };
 
-_Static_assert(ATTEMPTS_MAX < 1 << ATTEMPT_BITS, "an attempt's number fits in a token");
+static_assert(ATTEMPTS_MAX < 1 << ATTEMPT_BITS, "an attempt's number fits in a token");
 
 /* The rows of one store effect. */
 struct world_shipment {

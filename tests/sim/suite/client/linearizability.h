@@ -10,7 +10,6 @@
 #ifndef TC_SIM_SUITE_LINEARIZABILITY_H
 #define TC_SIM_SUITE_LINEARIZABILITY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -20,7 +20,7 @@ enum {
     TRIM_ENTRIES = 320, /* enough for the replicas of one group to trim their logs */
 };
 
-_Static_assert((int)LIFE_KEYS == (int)FEED_KEYS, "a feed has the keys of the model");
+static_assert((int)LIFE_KEYS == (int)FEED_KEYS, "a feed has the keys of the model");
 
 static struct stream {
     struct life_table *table;

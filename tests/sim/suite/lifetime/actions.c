@@ -62,7 +62,7 @@ enum {
     ACTIONS = sizeof actions / sizeof actions[0],
 };
 
-_Static_assert(ACTIONS <= 64, "life.enabled has one bit for each action");
+static_assert(ACTIONS <= 64, "life.enabled has one bit for each action");
 
 static uint32_t weight_of(size_t i) {
     return life.enabled >> i & 1 ? actions[i].weight : 0;

@@ -29,8 +29,8 @@ int __wrap_pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m,
 int __wrap_pthread_cond_signal(pthread_cond_t *c);
 int __wrap_pthread_cond_broadcast(pthread_cond_t *c);
 
-_Static_assert(sizeof(pthread_t) == sizeof(struct suite_fiber *), "a thread is a fiber's address");
-_Static_assert(sizeof(pthread_mutex_t) >= sizeof(struct suite_fiber *), "a mutex is its owner");
+static_assert(sizeof(pthread_t) == sizeof(struct suite_fiber *), "a thread is a fiber's address");
+static_assert(sizeof(pthread_mutex_t) >= sizeof(struct suite_fiber *), "a mutex is its owner");
 
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attr, void *(*fn)(void *),
                           void *arg) {

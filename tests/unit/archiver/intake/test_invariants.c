@@ -7,7 +7,7 @@
 /* Set a field, expect the violation, and restore the field. */
 #define EXPECT_VIOLATION(in, field, value, text)                                                   \
     do {                                                                                           \
-        __typeof__(field) saved = (field);                                                         \
+        typeof(field) saved = (field);                                                             \
         (field) = (value);                                                                         \
         assert_non_null(intake_violation(in));                                                     \
         assert_non_null(strstr(intake_violation(in), text));                                       \

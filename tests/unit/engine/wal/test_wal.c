@@ -105,7 +105,7 @@ static void test_segment_size_may_grow_across_a_restart(void **state) {
 
 static void assert_rest_is_zero(const struct wal_slot *s) {
     static const uint8_t zeros[SEGMENT];
-    static _Alignas(WAL_BLOCK_BYTES) uint8_t rest[SEGMENT];
+    alignas(WAL_BLOCK_BYTES) static uint8_t rest[SEGMENT];
     assert_non_null(s);
     size_t len = (size_t)(s->size_bytes - s->append_offset);
     OK(tc_file_read_at(s->file, s->append_offset, rest, len));

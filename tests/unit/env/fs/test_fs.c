@@ -21,8 +21,8 @@ struct world {
 };
 
 static const char *path_in_root(const struct world *w, const char *name) {
-    static _Thread_local char path[4][512];
-    static _Thread_local unsigned turn;
+    static thread_local char path[4][512];
+    static thread_local unsigned turn;
     char *out = path[turn++ % 4];
     snprintf(out, sizeof path[0], "%s/%s", w->root, name);
     return out;

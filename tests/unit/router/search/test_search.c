@@ -70,11 +70,11 @@ static unsigned partition_end(struct tc_slice key, unsigned rows) {
     return ((row_at(key) - is_between_rows) / rows + 1) * rows;
 }
 
-__typeof__(exec__route_call) __wrap_exec__route_call;
-__typeof__(exec__search_respond) __wrap_exec__search_respond;
-__typeof__(http_response_reserve) __wrap_http_response_reserve;
-__typeof__(route_partition_end) __wrap_route_partition_end;
-__typeof__(route_wrote_recently) __wrap_route_wrote_recently;
+typeof(exec__route_call) __wrap_exec__route_call;
+typeof(exec__search_respond) __wrap_exec__search_respond;
+typeof(http_response_reserve) __wrap_http_response_reserve;
+typeof(route_partition_end) __wrap_route_partition_end;
+typeof(route_wrote_recently) __wrap_route_wrote_recently;
 
 void __wrap_exec__route_call(const struct exec_op *op, struct route_call *call) {
     (void)op;
