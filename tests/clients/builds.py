@@ -21,7 +21,7 @@ def go_program(name):
     """Return the path of the program, or skip the test if Go is missing or too old."""
     required = re.search(r"^go (\S+)", (HERE / name / "go.mod").read_text(), re.MULTILINE)[1]
     if not shutil.which("go") or version(run("go", "env", "GOVERSION")) < version(required):
-        pytest.skip(f"needs Go {required} or later; Debian 12 has 1.19")
+        pytest.skip(f"needs Go {required} or later")
     run("go", "build", "-o", WORK / f"{name}-client", ".", cwd=HERE / name, timeout=1800)
     return WORK / f"{name}-client"
 

@@ -26,7 +26,7 @@ export const SignIn = () => {
     sessionToken: credentials.sessionToken.trim() || undefined,
   }));
 
-  /** @param {keyof credentials} name @param {string} label @param {Record<string, unknown>} attrs */
+  /** @param {keyof typeof credentials} name @param {string} label @param {Record<string, unknown>} attrs */
   const field = (name, label, attrs) => textField({ label, attrs, value: credentials[name], onchange: (value) => (credentials[name] = value) });
 
   return {
