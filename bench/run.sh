@@ -39,26 +39,27 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 what=${1:-macro}
+run() { python=$(tools/python.sh) && exec "$python" "$@"; }
 case $what in
-  macro) exec /usr/bin/python3 bench/macro/run.py build/release ;;
-  compare) exec /usr/bin/python3 bench/macro/compare.py "${2:?the other build: a folder with bin/}" build/release "${@:3}" ;;
-  node-lost) exec /usr/bin/python3 bench/macro/node_lost.py build/release ;;
-  idle-groups) exec /usr/bin/python3 bench/macro/idle_groups.py build/release "${@:2}" ;;
-  idle-requests) PYTHONPATH=tests/integration exec /usr/bin/python3 bench/macro/idle_requests.py build/release "${@:2}" ;;
-  busy-restart) exec /usr/bin/python3 bench/macro/busy_restart.py build/release "${@:2}" ;;
-  memory) exec /usr/bin/python3 bench/macro/memory.py build/release "${@:2}" ;;
-  create) exec /usr/bin/python3 bench/macro/create.py build/release "${@:2}" ;;
-  saturation) exec /usr/bin/python3 bench/macro/saturation.py build/release "${@:2}" ;;
-  traffic) exec /usr/bin/python3 bench/macro/traffic.py build/release "${@:2}" ;;
-  encryption) exec /usr/bin/python3 bench/macro/encryption.py build/release "${@:2}" ;;
-  transactions) exec /usr/bin/python3 bench/macro/transactions.py build/release "${@:2}" ;;
-  restore) exec /usr/bin/python3 bench/macro/restore.py build/release "${@:2}" ;;
+  macro) run bench/macro/run.py build/release ;;
+  compare) run bench/macro/compare.py "${2:?the other build: a folder with bin/}" build/release "${@:3}" ;;
+  node-lost) run bench/macro/node_lost.py build/release ;;
+  idle-groups) run bench/macro/idle_groups.py build/release "${@:2}" ;;
+  idle-requests) PYTHONPATH=tests/integration run bench/macro/idle_requests.py build/release "${@:2}" ;;
+  busy-restart) run bench/macro/busy_restart.py build/release "${@:2}" ;;
+  memory) run bench/macro/memory.py build/release "${@:2}" ;;
+  create) run bench/macro/create.py build/release "${@:2}" ;;
+  saturation) run bench/macro/saturation.py build/release "${@:2}" ;;
+  traffic) run bench/macro/traffic.py build/release "${@:2}" ;;
+  encryption) run bench/macro/encryption.py build/release "${@:2}" ;;
+  transactions) run bench/macro/transactions.py build/release "${@:2}" ;;
+  restore) run bench/macro/restore.py build/release "${@:2}" ;;
   restore-rate | cold-reads | growth | scrub | low-load | control-plane | large-cluster | scale | streams | regions | partiql | policies | checksums | \
     local-start | test-mode | neighbors | shop | soak | migrate)
-    exec /usr/bin/python3 "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
+    run "bench/macro/${what//-/_}.py" build/release "${@:2}" ;;
   console) PYTHONPATH=tests/console exec "$(tests/console/install.sh python)/bin/python" bench/macro/console.py build/release "${@:2}" ;;
-  vectors) PYTHONPATH=bench/peers exec /usr/bin/python3 bench/macro/vectors.py build/release "${@:2}" ;;
-  peers) exec /usr/bin/python3 bench/peers/main.py build/release "${@:2}" ;;
+  vectors) PYTHONPATH=bench/peers run bench/macro/vectors.py build/release "${@:2}" ;;
+  peers) run bench/peers/main.py build/release "${@:2}" ;;
   micro) for b in build/release/bench/micro_*; do echo "== ${b##*/micro_}"; "$b"; done ;;
   *) echo "usage: ./dev bench [BENCHMARK], where BENCHMARK is one of:" >&2; sed -n 's/^#   /  /p' bench/run.sh >&2; exit 2 ;;
 esac

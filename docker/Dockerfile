@@ -4,8 +4,11 @@
 # `./dev release` replaces the first stage with the files of the Debian package.
 FROM debian:bookworm-slim AS build
 COPY tools/packages.txt /src/tools/packages.txt
-RUN apt-get update -qq && grep -vE '^(clang|ccache|libcmocka)' /src/tools/packages.txt | \
-    xargs env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends libc6-dev >/dev/null
+# Debian 12 has Clang 22, but its GCC and CMake are too old.
+RUN apt-get update -qq && grep -vE '^(clang-[ft]|libclang|ccache|libcmocka)|>=' /src/tools/packages.txt | \
+    xargs env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ca-certificates python3-venv >/dev/null
+RUN python3 -m venv /opt/cmake && /opt/cmake/bin/pip install -q 'cmake==4.4.*'
+ENV CC=clang-22 PATH=/opt/cmake/bin:$PATH
 COPY . /src
 RUN cd /src && cmake --preset release -DTERCET_TESTS=OFF >/dev/null && cmake --build --preset release -j 2 -- --quiet && \
     cmake --install build/release --prefix /out --strip >/dev/null

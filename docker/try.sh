@@ -5,9 +5,10 @@
 #   --limit N  load only the first N packages of this machine's package index
 #   --keep     leave the cluster running
 #   --s3       archive to an S3 server in the cluster instead of a volume (needs Go once, to install it)
-# Needs docker, Compose v1 or v2, python3-boto3; root or membership of the group docker.
+# Needs docker, Compose v1 or v2, Python 3.14; root or membership of the group docker.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+python=$(tools/python.sh)
 limit=() keep=0 s3=()
 while (($#)); do
   case $1 in
@@ -76,9 +77,9 @@ well() {
   echo "after $((SECONDS - since)) s: $(tail -1 /tmp/tercet-try.out)"
 }
 
-demo() { /usr/bin/python3 tools/demo/demo.py "$@" --endpoint "$endpoint"; }
+demo() { "$python" tools/demo/demo.py "$@" --endpoint "$endpoint"; }
 
-checks() { /usr/bin/python3 docker/check.py "$@" --endpoint "$endpoint"; }
+checks() { "$python" docker/check.py "$@" --endpoint "$endpoint"; }
 
 # Build an image and print one line per step. Nothing is rebuilt if the source tree is unchanged.
 image() { # name, target
@@ -112,7 +113,7 @@ beats
 echo "== adding three routers behind one address"
 "${compose[@]}" --profile balanced up -d --no-deps --scale router=3 router balancer 2>/dev/null
 healthy
-/usr/bin/python3 tools/demo/demo.py check --endpoint http://127.0.0.1:8080
+"$python" tools/demo/demo.py check --endpoint http://127.0.0.1:8080
 echo "== adding a storage node in zone b"
 "${compose[@]}" --profile spare up -d --no-deps storage-b2 2>/dev/null
 healthy

@@ -33,6 +33,10 @@ jobs:
           init-shell: none
       - name: Install a Docker client that is as recent as the runner's engine
         run: tools/test/conda_programs.sh docker-cli >>"$GITHUB_PATH"
+      - name: Install the tools that are too old in Debian 12
+        run: |
+          tools/test/conda_programs.sh cmake=4.4 "python=$(<.python-version)" nodejs=26 >>"$GITHUB_PATH"
+          echo CC=clang-22 >>"$GITHUB_ENV"
       - run: ./dev test
       - id: release
         run: |

@@ -95,7 +95,7 @@ class Load:
                 with self.lock:
                     (self.admitted if status == 200 else self.throttled)[second] += self.units
 
-    def wait(self) -> "Load":
+    def wait(self) -> Load:
         for client in self.clients:
             client.result()
         return self

@@ -3,7 +3,7 @@ import dataclasses
 import gzip
 import pathlib
 import tempfile
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 import install
 from vectors_table import TAGS, TOP
 
-Array: TypeAlias = NDArray[Any]
+type Array = NDArray[Any]
 Hits = list[tuple[int, float]]  # the number and the score of each item
 
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo"
@@ -30,10 +30,10 @@ class Data:
     tags: Array
     queries: Array
 
-    def first(self, count: int) -> "Data":
+    def first(self, count: int) -> Data:
         return dataclasses.replace(self, vectors=self.vectors[:count], tags=self.tags[:count])
 
-    def with_odd_items(self, replacements: Array) -> "Data":
+    def with_odd_items(self, replacements: Array) -> Data:
         """Return a copy in which every second item has a new vector and another tag."""
         vectors, tags = self.vectors.copy(), self.tags.copy()
         vectors[1::2], tags[1::2] = replacements, (tags[1::2] + 1) % TAGS

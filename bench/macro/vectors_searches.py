@@ -50,7 +50,7 @@ class Searches:
         self.responses: dict[int, Any] = {}  # the last one for each query
         self.cycle = itertools.cycle(range(method.queries))
 
-    def run_each_query(self) -> "Searches":
+    def run_each_query(self) -> Searches:
         self.run(iter(range(self.method.queries)), float("inf"))
         return self
 

@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 from collections.abc import Callable
 
@@ -69,7 +70,7 @@ def npm(name: str, version: str) -> pathlib.Path:
 def python(name: str, requirements: pathlib.Path) -> pathlib.Path:
     """Return the interpreter of a virtual environment that has the requirements."""
     def fill(to: pathlib.Path) -> None:
-        call("/usr/bin/python3", "-m", "venv", str(to))
+        call(sys.executable, "-m", "venv", str(to))
         call(str(to / "bin/pip"), "install", "-q", "-r", str(requirements))
     return kept(f"{name}-{hashlib.sha256(requirements.read_bytes()).hexdigest()[:8]}", "PyPI", fill) / "bin/python"
 

@@ -3,7 +3,7 @@
 
 Usage: tests/chaos/dashboard.py [--bin DIR] [--data DIR] [--port N] [--seconds N] [--picture FILE]
 
-Exits with 1 if Prometheus rejects a panel's query or a panel has no data. Needs the Debian packages prometheus and python3-matplotlib.
+Exits with 1 if Prometheus rejects a panel's query or a panel has no data. Needs Debian's prometheus and the Python of tools/python.sh.
 """
 import argparse
 import json

@@ -21,7 +21,8 @@ if [[ ! -e $folder/done ]]; then
   launcher=()
   command -v ccache >/dev/null && launcher=(-DCMAKE_C_COMPILER_LAUNCHER=ccache)
   {
-    cmake -S "$folder/source" -B "$folder" -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O1 "${launcher[@]}"
+    # The releases were written for Debian 12's compiler.
+    CC=/usr/bin/gcc cmake -S "$folder/source" -B "$folder" -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O1 "${launcher[@]}"
     mapfile -t daemons < <(cd "$folder/source/services" && ls -d -- */ | sed 's|\(.*\)/|tercet-\1|')
     cmake --build "$folder" --target "${daemons[@]}"
   } >"$folder/log" 2>&1 || { tail -20 "$folder/log" >&2; exit 1; }

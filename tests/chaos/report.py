@@ -75,5 +75,5 @@ def write(run, folder):
         title = f"tercet chaos, seed {run.seed}, {run.scenario}: {r['injected']}, {r['operations']} operations, {r['verdict']}"
         plot.draw(folder / "report.png", title, rows, run.gaps, run.tables, run.episodes, run.changes, run.seconds)
     except ImportError:
-        print("chaos: no report.png: python3-matplotlib is not installed")
+        print("chaos: no report.png: matplotlib is not installed")
     return r

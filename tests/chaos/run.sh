@@ -27,15 +27,16 @@ sweep() {
 }
 
 for arg in "$@"; do
-  [[ $arg == -h || $arg == --help ]] && exec /usr/bin/python3 tests/chaos/main.py --out - --help
+  [[ $arg == -h || $arg == --help ]] && exec "$(tools/python.sh --no-install)" tests/chaos/main.py --out - --help
 done
 why=$(problem)
 if [[ -n $why ]]; then
   echo "chaos: skipped: $why" >&2
   exit "${TERCET_CHAOS_SKIP_CODE:-1}"
 fi
+python=$(tools/python.sh)
 sweep
 out=build/chaos/$(date +%Y%m%d-%H%M%S)-$$
 mkdir -p "$out/work"
 echo $$ >"$out/work/pid"
-exec "${spaces[@]}" /usr/bin/python3 tests/chaos/main.py --out "$out" "$@"
+exec "${spaces[@]}" "$python" tests/chaos/main.py --out "$out" "$@"

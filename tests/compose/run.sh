@@ -8,4 +8,5 @@ shift
 cd "$(dirname "${BASH_SOURCE[0]}")"
 export PYTHONPATH=$PWD/../common:$PWD/../deploy
 docker info >/dev/null || { echo "run.sh: these tests need a running Docker engine" >&2; exit 1; }
-exec /usr/bin/python3 -m pytest -v -x -s -p no:cacheprovider "$@"
+python=$(../../tools/python.sh)
+exec "$python" -m pytest -v -x -s -p no:cacheprovider "$@"

@@ -9,7 +9,7 @@ case ${1:-} in
   python) pins=(../integration/requirements.txt requirements.txt) ;;
   *) echo "usage: $0 node|python" >&2; exit 2 ;;
 esac
-dir=$HOME/.cache/tercet/console/$1-$(cat "${pins[@]}" | sha256sum | cut -c -12)
+dir=$HOME/.cache/tercet/console/$1-$(cat ../../.python-version "${pins[@]}" | sha256sum | cut -c -12)
 
 install_node() {
   cp "${pins[@]}" "$dir"

@@ -9,7 +9,8 @@ if ! compgen -G "$directory/tercet_*.deb" >/dev/null; then
   git archive 3817545 | tar -x -C "$directory/source"
   cd "$directory"
   {
-    cmake -S source -B . -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O1 -DTERCET_TESTS=OFF &&
+    # The release was written for Debian 12's compiler.
+    CC=/usr/bin/gcc cmake -S source -B . -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O1 -DTERCET_TESTS=OFF &&
       ninja && source/tools/package/man.sh bin package/man && gzip -n </dev/null >package/doc/tercet/changelog.gz && cpack -G DEB
   } >log 2>&1 || { tail -20 log >&2; exit 1; }
 fi

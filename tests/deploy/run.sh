@@ -8,6 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 export PYTHONPATH=$PWD/../common
 cache=${TERCET_CACHE:-$HOME/.cache/tercet}
 
+python=$(../../tools/python.sh)
 server=$(../integration/s3/server.sh)
 
 # Prints the directory of a Debian 12 system with these packages.
@@ -33,7 +34,7 @@ failed=()
 for file; do
   [[ $file != test_upgrade.py ]] || TERCET_RELEASED_PACKAGE=$(./released.sh) || { failed+=("$file"); continue; }
   [[ $file != test_one_machine.py ]] || TERCET_EDGE_IMAGE=$(build_image haproxy,prometheus) || { failed+=("$file"); continue; }
-  unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$file" ||
+  unshare --net --mount --cgroup --pid --fork --kill-child --mount-proc "$python" -m pytest -q -x -s -p no:cacheprovider "$file" ||
     failed+=("$file")
 done
 ((${#failed[@]} == 0)) || { echo "deploy: FAILED: ${failed[*]}" >&2; exit 1; }

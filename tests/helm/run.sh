@@ -18,9 +18,10 @@ if [[ $missing ]]; then
 fi
 
 programs=$(./programs.sh)
+python=$(../../tools/python.sh)
 server=$(../integration/s3/server.sh)
 
 export PATH=$programs:$PATH TERCET_BIN=$bin TERCET_S3_SERVER=$server
 # The shell stays as PID 1 to reap orphans: a container cannot end while a probe that has timed out remains as a zombie.
 exec unshare --net --mount --pid --fork --kill-child --mount-proc bash -c '"$@"; exit' bash \
-  /usr/bin/python3 -m pytest -q -x -s -p no:cacheprovider "$@"
+  "$python" -m pytest -q -x -s -p no:cacheprovider "$@"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds the programs and runs the unit tests on Debian 13 (in a chroot), or for arm64 (cross-compiled, under qemu-user).
+# Both use Clang 22, as docker/Dockerfile does, because Debian has no GCC 16 for them.
 # Usage, as root: tests/portability/run.sh debian13|arm64
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -7,7 +8,7 @@ system=${1:?usage: run.sh debian13|arm64}
 image=${TERCET_CACHE:-$HOME/.cache/tercet}/portability/$system
 libraries=$(grep -e '-dev$' tools/packages.txt | grep -v clang | paste -sd,)
 web=$(grep -E '^(esbuild|libjs-|node-)' tools/packages.txt | paste -sd,)
-options=(-G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O2)
+options=(-G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE=-O2 -DCMAKE_C_COMPILER=clang-22)
 
 make_image() {
   [[ ! -d $image || $(cat "$image.args" 2>/dev/null) != "$*" ]] || return 0
@@ -25,18 +26,19 @@ build_and_test() {
 
 case $system in
 debian13)
-  make_image --variant=minbase --include="$libraries,$web,cmake,gcc,git,ninja-build,openssl,pkgconf,protobuf-c-compiler,protobuf-compiler,python3" trixie
+  make_image --variant=minbase --include="$libraries,$web,clang-22,git,ninja-build,openssl,pkgconf,protobuf-c-compiler,protobuf-compiler,python3" trixie
+  [[ -d $image/opt/cmake ]] || "$(tools/python.sh)" -m pip install -q --disable-pip-version-check --target "$image/opt" 'cmake==4.4.*'
   mkdir -p "$image$PWD"
   export system && export -f build_and_test
   unshare --mount bash -ec 'for d in "$PWD" /dev /proc /sys; do mount --rbind "$d" "$0$d"; done
-    exec chroot "$0" env -C "$PWD" bash -ec "build_and_test $*"' "$image" "${options[@]}"
+    exec chroot "$0" env -C "$PWD" PATH=/opt/cmake/data/bin:/usr/bin bash -ec "build_and_test $*"' "$image" "${options[@]}"
   ;;
 arm64)
-  make_image --variant=extract --architectures=arm64 --include="$libraries,libgcc-s1,libstdc++6" bookworm
+  make_image --variant=extract --architectures=arm64 --include="$libraries,libgcc-12-dev,libstdc++6" bookworm
   # Debian's links between libraries are absolute, and would lead to this machine's files.
   find "$image" -type l -lname '/*' -not -lname "$image/*" -exec bash -c 'for l; do ln -sfn "$0$(readlink "$l")" "$l"; done' "$image" {} +
   export PKG_CONFIG_LIBDIR=$image/usr/lib/aarch64-linux-gnu/pkgconfig PKG_CONFIG_SYSROOT_DIR=$image
-  build_and_test "${options[@]}" -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc \
+  build_and_test "${options[@]}" -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_C_COMPILER_TARGET=aarch64-linux-gnu \
     -DCMAKE_SYSROOT="$image" -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_CROSSCOMPILING_EMULATOR="qemu-aarch64;-L;$image"
   ;;
 *)

@@ -9,6 +9,7 @@ Every member of the model must have a row: built, refused, or named in IGNORED b
 named in DIFFERENT.
 """
 import fnmatch
+import os
 import pathlib
 import re
 import subprocess
@@ -64,7 +65,7 @@ def dump():
                   if path.name.startswith("api_shape") or "\nSHAPE(" in path.read_text()]
         sources = [ROOT / "tools/compat/api_dump.c", API.parent / "exec/exec_operations.c", API / "api_unbuilt.c",
                    API / "api_error.c", *shapes]
-        command = ["cc", "-D_GNU_SOURCE", "-std=gnu23", "-w", "-no-pie", "-Wl,--unresolved-symbols=ignore-all", f"-I{ROOT}/lib",
+        command = [os.environ.get("CC", "cc"), "-D_GNU_SOURCE", "-std=gnu23", "-w", "-no-pie", "-Wl,--unresolved-symbols=ignore-all", f"-I{ROOT}/lib",
                    f"-I{ROOT}/services", f"-I{tmp}", f"-I{generated}", "-o", f"{tmp}/dump"] + [str(s) for s in sources]
         subprocess.run(command, check=True)
         text = subprocess.run([f"{tmp}/dump"], check=True, capture_output=True, text=True).stdout

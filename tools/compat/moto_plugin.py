@@ -17,7 +17,7 @@ class Nothing:
     def __call__(self, test: Any = None, **_: Any) -> Any:
         return test or self
 
-    def __enter__(self) -> "Nothing":
+    def __enter__(self) -> Nothing:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -15,19 +15,11 @@ TOOLS = pathlib.Path.home() / ".cache/tercet/lint"
 
 
 def installed() -> bool:
-    mark = TOOLS / "requirements.txt"
-    if mark.exists() and mark.read_text() == REQUIREMENTS.read_text():
-        return True
-    commands = (["/usr/bin/python3", "-m", "venv", "--clear", str(TOOLS)],
-                [str(TOOLS / "bin/pip"), "install", "-q", "--disable-pip-version-check", "-r", str(REQUIREMENTS)])
-    for command in commands:
-        done = subprocess.run(command, capture_output=True, text=True)
-        if done.returncode:
-            why = (done.stderr or done.stdout).strip().splitlines()[-1:]
-            print(f"python: cannot install ruff and mypy; check the connection to PyPI: {''.join(why)}")
-            return False
-    mark.write_text(REQUIREMENTS.read_text())
-    return True
+    done = subprocess.run([ROOT / "tests/integration/venv.sh", TOOLS, REQUIREMENTS], capture_output=True, text=True)
+    if done.returncode:
+        why = (done.stderr or done.stdout).strip().splitlines()[-1:]
+        print(f"python: cannot install ruff and mypy from PyPI: {''.join(why)}")
+    return done.returncode == 0
 
 
 def files() -> list[str]:

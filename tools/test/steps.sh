@@ -104,10 +104,11 @@ step_chart() {
   command -v micromamba >/dev/null || { echo "chart: skipped: install micromamba, which is needed to install Helm"; return; }
   packages tests/helm/packages.txt
   build release
-  local programs
+  local programs python
   programs=$(tests/helm/programs.sh --helm-only)
+  python=$(tools/python.sh)
   PATH=$programs:$PATH PYTHONPATH=tests/common TERCET_BIN=$root/build/release/bin \
-    /usr/bin/python3 -m pytest -q -p no:cacheprovider tests/helm/test_chart.py
+    "$python" -m pytest -q -p no:cacheprovider tests/helm/test_chart.py
 }
 
 step_console() {

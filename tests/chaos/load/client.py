@@ -58,7 +58,7 @@ class Client:
         return (CONDITION if condition else FAILED), answer
 
     def head(self, operation, payload):
-        now = (datetime.datetime.utcnow() + self.clock_ahead).strftime("%Y%m%dT%H%M%SZ")
+        now = (datetime.datetime.now(datetime.UTC) + self.clock_ahead).strftime("%Y%m%dT%H%M%SZ")
         service = "DynamoDBStreams" if operation in STREAM_OPERATIONS else "DynamoDB"
         target, host, kind = f"{service}_20120810.{operation}", f"{self.host}:{self.port}", "application/x-amz-json-1.0"
         canonical = (f"POST\n/\n\ncontent-type:{kind}\nhost:{host}\nx-amz-date:{now}\nx-amz-target:{target}\n\n{SIGNED}\n"

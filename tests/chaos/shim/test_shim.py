@@ -37,7 +37,7 @@ class Shim(unittest.TestCase):
     def run_in_shim(self, code, *args):
         env = {**os.environ, "LD_PRELOAD": SHIM, "TERCET_CHAOS_CONTROL": self.control.path}
         env.pop("ASAN_OPTIONS", None)
-        return subprocess.run(["/usr/bin/python3", "-c", code, *args], env=env, capture_output=True, text=True, timeout=30)
+        return subprocess.run([sys.executable, "-c", code, *args], env=env, capture_output=True, text=True, timeout=30)
 
     def clocks(self):
         return [int(n) for n in self.run_in_shim(CLOCKS).stdout.split()]
