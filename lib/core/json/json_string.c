@@ -189,6 +189,7 @@ tc_err json__string_skip(struct json_reader *r) {
     const uint8_t *quote = NULL;
     bool escaped = false;
     TC_TRY(scan_string(r, r->at + 1, &quote, &escaped));
+    /* NOLINTNEXTLINE(*NullPointerArithm): scan_string sets quote if it succeeds */
     r->at = quote + 1;
     return TC_OK;
 }

@@ -175,5 +175,5 @@ tc_err number_ceil_u64(struct tc_slice number, uint64_t *ret_value) {
     if (fraction)
         d.count = whole;
     TC_TRY(to_magnitude(&d, ret_value));
-    return ckd_add(ret_value, *ret_value, fraction) ? TC_ELIMIT : TC_OK;
+    return ckd_add(ret_value, *ret_value, (unsigned)fraction) ? TC_ELIMIT : TC_OK;
 }

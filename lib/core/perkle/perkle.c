@@ -227,6 +227,7 @@ static void prune_trail(struct perkle *t) {
         } else {
             const struct perkle_node parent = last_node(t);
             *last_link(t).node =
+                /* NOLINTNEXTLINE(*NullPointerArithm): a parent has children */
                 perkle__without_child(parent.blob, (size_t)(link.node - parent.children));
         }
         tc_blob_unref(n.blob);

@@ -32,6 +32,7 @@ bool vector_is_valid(const struct vector_shape *shape, struct tc_slice packed) {
     if (packed.len != shape->dimensions * sizeof bits)
         return false;
     for (size_t i = 0; i < shape->dimensions; i++) {
+        /* NOLINTNEXTLINE(*NonNullParamChecker): the length was checked */
         memcpy(&bits, packed.data + i * sizeof bits, sizeof bits);
         invalid |= (bits & FLOAT_EXPONENT_BITS) == FLOAT_EXPONENT_BITS;
     }

@@ -289,5 +289,6 @@ struct sts_report sts_run(const struct sts_call *call, struct iam_reply *reply) 
         get_session_token(&g);
     else
         assume_role(&g);
+    /* NOLINTNEXTLINE(*StackAddressEscape): the report does not point into g */
     return g.report;
 }

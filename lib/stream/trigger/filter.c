@@ -1,6 +1,7 @@
 #include "stream/trigger/filter.h"
 
 #include "base/ascii.h"
+#include "base/assert.h"
 #include "core/json/json_view.h"
 #include "core/number/number.h"
 
@@ -83,6 +84,7 @@ static bool match_text(struct walk *w, struct tc_slice op, struct tc_slice opera
         part.len = wanted.len;
     if (is(op, "suffix"))
         part = tc_slice_from(part, part.len - wanted.len);
+    TC_ASSERT(part.data != NULL || part.len == 0);
     return ignores_case ? tc_ascii_eq(part, wanted) : tc_slice_eq(part, wanted);
 }
 

@@ -192,6 +192,7 @@ tc_err api__read_value_list(struct api_decoder *d, const struct api_field *f,
         TC_TRY(api__keep_scratch(d, &all));
     for (size_t i = 0, offset = 0; i < at->count; offset += at->items[i++].len)
         if (at->items[i].len > 0)
+            /* NOLINTNEXTLINE(*NullPointerArithm): all contains this value */
             at->items[i].data = all.data + offset;
     return TC_OK;
 }
