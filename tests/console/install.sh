@@ -17,12 +17,12 @@ install_node() {
 }
 
 install_python() {
-  cat "${pins[@]}" >"$dir/pins.txt"
-  PIP_NO_DEPS=1 PIP_COMPILE=0 ../integration/venv.sh "$dir" "$dir/pins.txt"
+  cat "${pins[@]}" >"$dir.txt"
+  PIP_NO_DEPS=1 PIP_COMPILE=0 ../integration/venv.sh "$dir" "$dir.txt"
 }
 
 mkdir -p "$dir"
-exec {lock}>"$dir/lock"
+exec {lock}>"$dir.lock"
 flock "$lock"
 if [[ ! -e $dir/installed ]]; then
   "install_$1" >&2
