@@ -7,9 +7,10 @@ set(TERCET_SANITIZE "" CACHE STRING "sanitizers for every target, e.g. address,u
 
 set(TC_WARNINGS -Wall -Wextra -Wpedantic -Werror -Wconversion -Wshadow -Wswitch-enum -Wvla
     -Wstrict-prototypes -Wmissing-prototypes -Wundef -Wwrite-strings -Wpointer-arith)
-# TC_ASSERT(!"why this cannot be reached") is our idiom; clang's -Wconversion objects to it.
+# Clang's -Wconversion rejects two of our idioms: TC_ASSERT(!"why this cannot be reached"), and enum
+# constants in floating-point expressions.
 if(CMAKE_C_COMPILER_ID MATCHES Clang)
-    list(APPEND TC_WARNINGS -Wno-string-conversion)
+    list(APPEND TC_WARNINGS -Wno-string-conversion -Wno-enum-float-conversion)
 endif()
 # GCC's value-range warnings misfire under sanitizers and are not checked there.
 if(TERCET_SANITIZE)

@@ -123,7 +123,7 @@ static void look(const struct world *w, struct view *v) {
                                   .groups = v->groups,
                                   .replicas = v->replicas,
                                   .partitions = v->partitions,
-                                  .pace = {8, 8}};
+                                  .pace = {.changes_max = 8, .changes_per_node_max = 8}};
     for (uint32_t i = 0; i < w->group_count; i++) {
         const struct group *g = &w->groups[i];
         if (g->led)

@@ -101,7 +101,7 @@ void crash_at_every_call(void **state) {
     (void)state;
     for (enum operation op = IN_PLACE; op <= LOAD; op++) {
         uint64_t call = 0;
-        while (crash_during(op, call, call, false) | crash_during(op, call, 100 + call, true))
+        while ((int)crash_during(op, call, call, false) | crash_during(op, call, 100 + call, true))
             call++;
         assert_true(call >= (op == IN_PLACE ? 5 : 8));
         /* The last call is a sync, and only some power failures lose what it would have saved. */

@@ -95,7 +95,7 @@ static void batches_are_written(void **state) {
         .keys = {.set = true, .items = (struct tc_slice[]){key, key}, .count = 2},
         .consistent_read = API_TRUE,
         .projection_expression = TC_SLICE_LIT("#n"),
-        .names = {.set = true, .list = {&name, 1}},
+        .names = {.set = true, .list = {&name, 1, 0}},
     };
     struct api_consumed consumed = {
         .detail = API_CAPACITY_TOTAL, .table_name = TC_SLICE_LIT("tab"), .units_mu = 1000};
