@@ -10,6 +10,8 @@ shift
 export TERCET_BIN=$build/bin TERCET_CLIENTS=$build/clients
 "$here/../integration/node_modules.sh" "$TERCET_CLIENTS" "$here/js"
 "$here/../integration/venv.sh" "$TERCET_CLIENTS/venv" "$here/requirements.txt"
+aws=$("$here/../../tools/test/aws_cli.sh")
+export PATH=$aws:$PATH
 rm -rf "$TERCET_CLIENTS/screens"
 cd "$here"
 exec "$TERCET_CLIENTS/venv/bin/python" -m pytest -q -x -p no:cacheprovider "$@"

@@ -9,4 +9,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")"
 export PYTHONPATH=$PWD/../common:$PWD/../deploy
 docker info >/dev/null || { echo "run.sh: these tests need a running Docker engine" >&2; exit 1; }
 python=$(../../tools/python.sh)
+aws=$(../../tools/test/aws_cli.sh)
+export PATH=$aws:$PATH
 exec "$python" -m pytest -v -x -s -p no:cacheprovider "$@"

@@ -36,11 +36,11 @@ Steps of the release check (./dev test --release, which also runs new seeds and 
   keys         root keys in a real Vault and in moto's KMS; needs micromamba
   outage       the api step with one zone down from the start
   clients      the Go and Java SDKs, PynamoDB, ElectroDB, the AWS CLI, Terraform, a browser, and the launchers
-               of DynamoDB Local; some need Docker
+               of DynamoDB Local; needs micromamba, and some need Docker
   s3           the archive against a real S3 server; needs Go
   kafka        triggers against a real Kafka 4 broker; needs Java
   deploy       the deployment guide and the runbooks, on containers; needs root and Go
-  compose      scaling with Docker Compose; needs Docker
+  compose      scaling with Docker Compose; needs Docker and micromamba
   artifacts    ./dev release builds and checks the files of a release; needs Docker and micromamba
   helm         the Helm chart on a real Kubernetes API server; needs root and micromamba
   tokens       credentials from the tokens of a real Kubernetes API server; needs micromamba
