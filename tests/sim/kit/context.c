@@ -37,7 +37,8 @@ static void after_switch(void *fake_stack, const void **bottom, size_t *bytes) {
 #endif
 }
 
-#ifdef __SANITIZE_ADDRESS__
+/* Clang has no __builtin_setjmp on arm64. */
+#if defined(__SANITIZE_ADDRESS__) || (defined(__clang__) && defined(__aarch64__))
 static void switch_context(struct sim_context *from, struct sim_context *to) {
     swapcontext(&from->start, &to->start);
 }
