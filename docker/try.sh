@@ -8,7 +8,6 @@
 # Needs docker, Compose v1 or v2, Python 3.14; root or membership of the group docker.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-python=$(tools/python.sh)
 limit=() keep=0 s3=()
 while (($#)); do
   case $1 in
@@ -22,6 +21,7 @@ if [[ -d docker/production || -n $(docker images -q 'tercet:pinned-*') ]]; then
   echo "try.sh: this machine has a production cluster, whose volumes the demo would delete; use another machine" >&2
   exit 1
 fi
+python=$(tools/python.sh)
 export COMPOSE_PROJECT_NAME=tercet
 compose=(docker/compose.sh "${s3[@]}")
 if ((${#s3[@]})); then
