@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Draw the dashboard of docs/dashboard from real Prometheus data, without Grafana. The data shows a hot table and then a dead node.
 
-Usage: tests/chaos/dashboard.py [--bin DIR] [--data DIR] [--port N] [--seconds N] [--picture FILE]
+Usage: $(tools/python.sh) tests/chaos/dashboard.py [--bin DIR] [--data DIR] [--port N] [--seconds N] [--picture FILE]
 
 Exits with 1 if Prometheus rejects a panel's query or a panel has no data. Needs Debian's prometheus and the Python of tools/python.sh.
 """

@@ -69,11 +69,8 @@ def write(run, folder):
     r = build(run)
     (folder / "report.json").write_text(json.dumps(r, indent=1))
     (folder / "report.txt").write_text(text(r))
-    try:
-        import plot
-        rows = measure.per_second(run.records, run.start_ns, run.seconds)
-        title = f"tercet chaos, seed {run.seed}, {run.scenario}: {r['injected']}, {r['operations']} operations, {r['verdict']}"
-        plot.draw(folder / "report.png", title, rows, run.gaps, run.tables, run.episodes, run.changes, run.seconds)
-    except ImportError:
-        print("chaos: no report.png: matplotlib is not installed")
+    import plot
+    rows = measure.per_second(run.records, run.start_ns, run.seconds)
+    title = f"tercet chaos, seed {run.seed}, {run.scenario}: {r['injected']}, {r['operations']} operations, {r['verdict']}"
+    plot.draw(folder / "report.png", title, rows, run.gaps, run.tables, run.episodes, run.changes, run.seconds)
     return r

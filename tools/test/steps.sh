@@ -51,7 +51,7 @@ Other steps
 TEXT
 }
 
-test_deps() { packages tools/packages.txt tools/lint/packages.txt tests/integration/packages.txt; }
+test_deps() { deps && packages tools/lint/packages.txt tests/integration/packages.txt; }
 
 run_ctest() { # preset, label regex, further options
   ctest --test-dir "build/$1" -L "$2" -j "$jobs" --output-on-failure --no-tests=error "${@:3}"
