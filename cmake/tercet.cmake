@@ -22,6 +22,12 @@ add_compile_options(-fstack-protector-strong)
 # Without this, GCC zeroes only the first member of a union that is initialized with {0}. Clang
 # zeroes all of it.
 add_compile_options($<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
+# Clang would fuse multiplications and additions on arm64, and nodes would compute different scores.
+# GCC does not in standard C.
+add_compile_options($<$<C_COMPILER_ID:Clang>:-ffp-contract=off>)
+if(TERCET_COVERAGE AND NOT CMAKE_C_COMPILER_ID STREQUAL GNU)
+    message(FATAL_ERROR "Coverage needs GCC, because gcov cannot read Clang's counters.")
+endif()
 include_directories(${PROJECT_SOURCE_DIR}/lib ${PROJECT_SOURCE_DIR}/services)
 
 # tc_add_children(folder): every folder below that has a CMakeLists.txt of its own, in name order;

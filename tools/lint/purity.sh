@@ -4,7 +4,7 @@
 # Usage: tools/lint/purity.sh BUILD_DIR   (a build without sanitizers)
 set -euo pipefail
 build=${1:?usage: purity.sh BUILD_DIR}
-allow='^(memcpy|memmove|memset|memcmp|memchr|strlen|strcmp|strncmp|__stack_chk_fail|__ctype_b_loc|_GLOBAL_OFFSET_TABLE_|__memcpy_chk|__memset_chk)$'
+allow='^(memcpy|memmove|memset|memcmp|bcmp|memchr|strlen|strcmp|strncmp|__stack_chk_fail|__ctype_b_loc|_GLOBAL_OFFSET_TABLE_|__memcpy_chk|__memset_chk)$'
 mapfile -t archives < <(find "$build/lib/core" -name 'lib*.a' | sort)
 ((${#archives[@]})) || { echo "purity: no core archives in $build" >&2; exit 2; }
 defined=$(nm --defined-only -g "${archives[@]}" "$build/lib/base/libbase.a" 2>/dev/null | awk 'NF==3{print $3}' | sort -u)
