@@ -83,20 +83,31 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
     return false;
 }
 
+/* Return true if the group has lost its quorum, but a replica may be left. The final schema makes
+ * the record stale, and only a leader's report can update it. */
+static bool has_stranded_replica(const struct plan_snapshot *s, const struct plan_partition *p) {
+    const uint32_t hidden = count_hidden_members(s, p);
+    if (plan__has_leader(s, p->group_id) || plan__holders(s, p->group_id) + hidden == 0)
+        return false;
+    if (!plan__record_is_stale(s, p))
+        return plan__any_lost(s, &p->group_id, 1);
+    return hidden == 0 && plan__has_lost_member(s, p) && !plan__may_elect(s, p->group_id);
+}
+
 /* Return true if a pending backup may need the last replica of a group that has lost its quorum.
  * Without that replica, the backup would fail. */
 static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_table *t,
                             struct plan_out *out) {
-    for (uint32_t i = 0; s->backup_pending && i < s->replica_count; i++) {
-        const struct plan_replica *r = &s->replicas[i];
-        if (r->table_id != t->table_id || !plan__any_lost(s, &r->group_id, 1))
+    for (uint32_t i = 0; s->backup_pending && i < s->partition_count; i++) {
+        const struct plan_partition *p = &s->partitions[i];
+        if (p->table_id != t->table_id || !has_stranded_replica(s, p))
             continue;
         if (out->blocked == NULL) {
             out->blocked =
                 "it has lost its quorum, and a backup may need the last writes of its "
                 "deleted table: run `tercet recover`, or delete the unfinished backups with "
                 "`tercet archive --delete-backup`";
-            out->blocked_group_id = r->group_id;
+            out->blocked_group_id = p->group_id;
         }
         return true;
     }

@@ -1,4 +1,7 @@
 """A deleted table is kept for the jobs and transactions that need it, and no longer."""
+import os
+import signal
+
 from conftest import make_table, unarchived, wait_for
 from test_backup_api import switch
 from test_recover import recover, wait_for_stable_plan
@@ -107,10 +110,19 @@ def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
     cluster.kill("archiver-a")
     put(db, table, range(5))
     arn = db.create_backup(TableName=table, BackupName="last")["BackupDetails"]["BackupArn"]
-    proof = max(r["commit"] for _, r in cluster.replicas(table)) + 1  # a marker or the final schema
+
+    def epochs():
+        return [r["epoch"] for r in cluster.partitions() if r["gid"] == group]
+    epoch = max(epochs())
+    logs, autoadmin = list((cluster.data / "log").glob("storage-*.log")), cluster.pid("autoadmin-a")
     db.delete_table(TableName=table)
-    wait_for("every replica has an entry after the backup", 60, lambda: all(r["commit"] >= proof for _, r in cluster.replicas(table)))
-    cluster.kill(*lost)
+    wait_for("the final schema is sent", 60, lambda: any(f'"schema change requested" gid={group} ' in log.read_text() for log in logs), 0.002)
+    os.kill(autoadmin, signal.SIGSTOP)  # usually before it has recorded the group's new epoch
+    try:
+        wait_for("every replica has the final schema", 60, lambda: min(epochs()) > epoch)
+        cluster.kill(*lost)
+    finally:
+        os.kill(autoadmin, signal.SIGCONT)
     wait_for("no leader can archive the writes", 30, lambda: all(r["role"] != "leader" for r in cluster.partitions() if r["gid"] == group))
     cluster.one("start", "archiver-a")
     for node in lost:

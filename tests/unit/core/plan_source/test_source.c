@@ -205,8 +205,43 @@ static void a_majority_that_is_down_is_awaited(void **state) {
     assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
 }
 
+static void the_last_replica_is_kept_for_a_backup(void **state) {
+    (void)state;
+    uint64_t group_id = 101;
+    struct plan_table t = {
+        .table_id = 100, .status = PLAN_DELETING, .group_ids = &group_id, .group_id_count = 1};
+    struct plan_partition p = {.group_id = 101,
+                               .table_id = 100,
+                               .nodes = {S("sa"), S("sb"), S("sc")},
+                               .stores = {S("1"), S("2"), S("3")},
+                               .replica_ids = {1, 2, 3}};
+    /* The final schema has raised the epoch, and the record has not been updated. */
+    struct plan_replica survivor = {.group_id = 101, .table_id = 100, .epoch = 1};
+    struct plan_snapshot s = with(&t);
+    s.backup_pending = true;
+    s.partitions = &p;
+    s.replicas = &survivor;
+    s.partition_count = s.replica_count = 1;
+    assert_true(ends_wait(&s)); /* nothing is lost, so a deletion has removed the others */
+    for (int i = 1; i <= 2; i++) {
+        nodes[i].alive = false;
+        nodes[i].draining = true;
+    }
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    assert_non_null(strstr(out.blocked, "tercet recover"));
+    nodes[0].alive = false; /* the survivor's node misses a round */
+    s.replica_count = 0;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    assert_non_null(strstr(out.blocked, "tercet recover"));
+    nodes[0].draining = true; /* no replica is left */
+    assert_true(ends_wait(&s));
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_last_replica_is_kept_for_a_backup),
         cmocka_unit_test(a_majority_that_is_down_is_awaited),
         cmocka_unit_test(loaded_table_starts_with_all_partitions),
         cmocka_unit_test(table_is_active_after_the_load),
