@@ -83,15 +83,21 @@ static bool awaits_archive(const struct plan_snapshot *s, const struct plan_tabl
     return false;
 }
 
-/* Return true if the group has lost its quorum, but a replica may be left. The final schema makes
- * the record stale, and only a leader's report can update it. */
+static bool may_any_node_return(const struct plan_snapshot *s) {
+    for (uint32_t i = 0; i < s->node_count; i++)
+        if (!s->nodes[i].alive && !plan__abandoned(&s->nodes[i]))
+            return true;
+    return false;
+}
+
+/* Return true if the group has lost its quorum, but a replica may be left. The record alone cannot
+ * decide: the final schema or a move makes it stale, and only a leader's report updates it. */
 static bool has_stranded_replica(const struct plan_snapshot *s, const struct plan_partition *p) {
-    const uint32_t hidden = count_hidden_members(s, p);
-    if (plan__has_leader(s, p->group_id) || plan__holders(s, p->group_id) + hidden == 0)
-        return false;
-    if (!plan__record_is_stale(s, p))
-        return plan__any_lost(s, &p->group_id, 1);
-    return hidden == 0 && plan__has_lost_member(s, p) && !plan__may_elect(s, p->group_id);
+    const bool is_lost = plan__any_lost(s, &p->group_id, 1);
+    if (plan__holders(s, p->group_id) == 0)
+        return is_lost && may_any_node_return(s);
+    return is_lost || (plan__has_lost_member(s, p) && count_hidden_members(s, p) == 0 &&
+                       !plan__has_leader(s, p->group_id) && !plan__may_elect(s, p->group_id));
 }
 
 /* Return true if a pending backup may need the last replica of a group that has lost its quorum.

@@ -12,7 +12,7 @@ static bool is_serving(Tercet__Pb__TableStatus status) {
 static void add_groups(Tercet__Pb__TableStatus status, const uint64_t *group_ids, size_t count,
                        struct recover_listing *out) {
     if (status == TERCET__PB__TABLE_STATUS__TABLE_CREATING)
-        tc_buf_append(&out->creating, group_ids, count * sizeof *group_ids);
+        tc_buf_append(&out->changing, group_ids, count * sizeof *group_ids);
     else if (is_serving(status))
         tc_buf_append(&out->active, group_ids, count * sizeof *group_ids);
 }
@@ -28,6 +28,8 @@ static void add_table(const struct system_record *record, struct recover_listing
         return;
     }
     add_groups(d->status, d->group_ids, d->n_group_ids, out);
+    if (d->status == TERCET__PB__TABLE_STATUS__TABLE_DELETING && !d->archived)
+        tc_buf_append(&out->changing, d->group_ids, d->n_group_ids * sizeof *d->group_ids);
     for (size_t i = 0; i < d->n_indexes; i++)
         add_groups(is_serving(d->status) ? d->indexes[i]->status : d->status,
                    d->indexes[i]->group_ids, d->indexes[i]->n_group_ids, out);
@@ -45,7 +47,7 @@ void recover_list_groups(struct cluster *c, const struct groups *g, struct recov
 
 void recover_listing_deinit(struct recover_listing *l) {
     tc_buf_deinit(&l->active);
-    tc_buf_deinit(&l->creating);
+    tc_buf_deinit(&l->changing);
     tc_buf_deinit(&l->damaged);
 }
 

@@ -146,7 +146,7 @@ static bool is_listed(struct cluster *c, struct listed_groups *l, uint64_t group
         recover_list_groups(c, l->groups, &l->ids);
     l->is_read = true;
     return contains(&l->ids.active, group_id) ||
-           (has_started && contains(&l->ids.creating, group_id));
+           (has_started && contains(&l->ids.changing, group_id));
 }
 
 /* Return true if the node has no usable replica of the group, or only a learner that was to

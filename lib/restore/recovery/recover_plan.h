@@ -45,9 +45,9 @@ struct recover_plan {
 /* Group ids as uint64_t, by the status of their table or index. */
 struct recover_listing {
     struct tc_buf active;
-    struct tc_buf creating;
-    struct tc_buf damaged; /* the names of undecodable table records, separated by commas */
-    bool is_unknown;       /* the catalog, or a table record in it, could not be read */
+    struct tc_buf changing; /* being created, or deleted but not yet archived */
+    struct tc_buf damaged;  /* the names of undecodable table records, separated by commas */
+    bool is_unknown;        /* the catalog, or a table record in it, could not be read */
 };
 
 /* Make a recovery plan. If a name in o->lost is unknown, or refers to a node or disk that is not

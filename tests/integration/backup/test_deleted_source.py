@@ -124,6 +124,36 @@ def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
     finally:
         os.kill(autoadmin, signal.SIGCONT)
     wait_for("no leader can archive the writes", 30, lambda: all(r["role"] != "leader" for r in cluster.partitions() if r["gid"] == group))
+    recover_for_backup(cluster, table, arn, lost)
+
+
+def test_a_backup_waits_for_a_group_with_one_lost_and_one_missing_replica(six_nodes):
+    cluster, db = six_nodes, six_nodes.client()
+
+    def replicas(table):
+        return [r for r in cluster.partitions() if r["table"] == table]
+    cluster.settle()
+    [lost] = {"storage-b", "storage-b2"} - {r["node"] for r in cluster.partitions() if r["gid"] == 1}
+    cluster.kill("storage-c", "storage-c2")
+    capacity = {"BillingMode": "PROVISIONED", "ProvisionedThroughput": {"ReadCapacityUnits": 100, "WriteCapacityUnits": 100}}
+    tables = (make_table(db, f"two-copies-{n}", **capacity) for n in range(10))
+    table = next(name for name in tables if lost in {r["node"] for r in replicas(name)})
+    cluster.kill("archiver-a")
+    put(db, table, range(5))
+    arn = db.create_backup(TableName=table, BackupName="last")["BackupDetails"]["BackupArn"]
+    epoch = max(r["epoch"] for r in replicas(table))
+    db.delete_table(TableName=table)
+    wait_for("both replicas have the final schema", 60, lambda: min(r["epoch"] for r in replicas(table)) > epoch)
+    cluster.kill(lost)
+    for node in ("storage-c", "storage-c2"):
+        cluster.one("start", node)
+    wait_for("no leader can archive the writes", 30, lambda: all(r["role"] != "leader" for r in replicas(table)))
+    assert len(replicas(table)) == 1
+    recover_for_backup(cluster, table, arn, [lost])
+
+
+def recover_for_backup(cluster, table, arn, lost):
+    db = cluster.client()
     cluster.one("start", "archiver-a")
     for node in lost:
         cluster.tercet("drain", node, "--data", cluster.data)

@@ -37,7 +37,7 @@ void __wrap_recover_list_groups(struct cluster *c, const struct groups *g,
                                 struct recover_listing *out) {
     (void)c, (void)g;
     tc_buf_append(&out->active, &active_group_id, sizeof active_group_id);
-    tc_buf_append(&out->creating, &creating_group_id, sizeof creating_group_id);
+    tc_buf_append(&out->changing, &creating_group_id, sizeof creating_group_id);
 }
 
 tc_err __wrap_recover_call(struct cluster *c, const struct recover_group *g, size_t node,

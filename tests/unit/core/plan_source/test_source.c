@@ -230,8 +230,17 @@ static void the_last_replica_is_kept_for_a_backup(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     assert_non_null(strstr(out.blocked, "tercet recover"));
+    p.epoch = 1;
+    nodes[2].alive = true; /* one member is lost, and another was never created */
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    assert_non_null(strstr(out.blocked, "tercet recover"));
+    nodes[2].alive = false;
     nodes[0].alive = false; /* the survivor's node misses a round */
     s.replica_count = 0;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    p.nodes[0] = S("sb"); /* the record does not even name that node */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     assert_non_null(strstr(out.blocked, "tercet recover"));
