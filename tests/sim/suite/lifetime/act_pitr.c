@@ -148,6 +148,22 @@ static bool await_job(struct life_call *c, const char *kind, const char *descrip
     return true;
 }
 
+/* A ClientToken is valid only while its import runs. If a retry came later, describe the import
+ * that created the table. */
+static void find_ended_import(struct life_call *c, const char *table) {
+    if (!life_call_require(c, "Table already exists") || c->ok)
+        return;
+    life_call_start(c, "DescribeTable", "{'TableName':'%s'}", table);
+    (void)life_call_require(c, NULL);
+    life_call_start(c, "ListImports", "{'TableArn':'%.*s','PageSize':1}",
+                    TC_SLICE_ARGS(life_call_get(c, "Table.TableArn")));
+    (void)life_call_require(c, NULL);
+    struct tc_slice list = life_call_get(c, "ImportSummaryList");
+    struct tc_slice summary = list.len > 2 ? tc_slice(list.data + 1, list.len - 2) : list;
+    life_call_start(c, "DescribeImport", "{'ImportArn':'%.*s'}",
+                    TC_SLICE_ARGS(suite_json_get(summary, "ImportArn")));
+}
+
 void life_act_export_import(void) {
     struct life_table *t = any_table_with_pitr();
     struct life_call c = {0};
@@ -182,6 +198,7 @@ void life_act_export_import(void) {
                     "'InputFormat':'DYNAMODB_JSON','InputCompressionType':'GZIP',"
                     "'ClientToken':'%s','TableCreationParameters':%.*s}",
                     TC_SLICE_ARGS(directory), name, TC_SLICE_ARGS(tc_buf_slice(&definition)));
+    find_ended_import(&c, table);
     if (await_job(&c, "Import", "ImportTableDescription"))
         life_check_copy(table, origin, t, (struct life_span){at_ms, at_ms}, indexes);
     tc_buf_deinit(&definition);
