@@ -93,11 +93,12 @@ static bool may_any_node_return(const struct plan_snapshot *s) {
 /* Return true if the group has lost its quorum, but a replica may be left. The record alone cannot
  * decide: the final schema or a move makes it stale, and only a leader's report updates it. */
 static bool has_stranded_replica(const struct plan_snapshot *s, const struct plan_partition *p) {
-    const bool is_lost = plan__any_lost(s, &p->group_id, 1);
+    if (!plan__has_lost_member(s, p) || plan__has_leader(s, p->group_id))
+        return false;
     if (plan__holders(s, p->group_id) == 0)
-        return is_lost && may_any_node_return(s);
-    return is_lost || (plan__has_lost_member(s, p) && count_hidden_members(s, p) == 0 &&
-                       !plan__has_leader(s, p->group_id) && !plan__may_elect(s, p->group_id));
+        return may_any_node_return(s);
+    return plan__any_lost(s, &p->group_id, 1) ||
+           (count_hidden_members(s, p) == 0 && !plan__may_elect(s, p->group_id));
 }
 
 /* Return true if a pending backup may need the last replica of a group that has lost its quorum.

@@ -235,9 +235,11 @@ static void the_last_replica_is_kept_for_a_backup(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     assert_non_null(strstr(out.blocked, "tercet recover"));
-    nodes[2].alive = false;
     nodes[0].alive = false; /* the survivor's node misses a round */
     s.replica_count = 0;
+    plan_step(&s, &out);
+    assert_int_equal(out.count, 0);
+    nodes[2].alive = false;
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     p.nodes[0] = S("sb"); /* the record does not even name that node */
