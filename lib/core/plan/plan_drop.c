@@ -90,35 +90,37 @@ static bool may_any_node_return(const struct plan_snapshot *s) {
     return false;
 }
 
-/* Return true if the group has lost its quorum, but a replica may be left. The record alone cannot
- * decide: the final schema or a move makes it stale, and only a leader's report updates it. */
-static bool has_stranded_replica(const struct plan_snapshot *s, const struct plan_partition *p) {
-    if (!plan__has_lost_member(s, p) || plan__has_leader(s, p->group_id))
-        return false;
-    if (plan__holders(s, p->group_id) == 0)
-        return may_any_node_return(s);
-    return plan__any_lost(s, &p->group_id, 1) ||
-           (count_hidden_members(s, p) == 0 && !plan__may_elect(s, p->group_id));
+/* Return a group of the table that has no leader but may still have writes, or 0. The placement
+ * records cannot tell where those are: the children of a split may have no record yet, and only a
+ * leader's report updates one. */
+static uint64_t find_leaderless_group(const struct plan_snapshot *s, uint64_t table_id) {
+    for (uint32_t i = 0; i < s->replica_count; i++) {
+        const struct plan_replica *r = &s->replicas[i];
+        if (r->table_id == table_id && !r->is_blank && !plan__has_leader(s, r->group_id))
+            return r->group_id;
+    }
+    if (!may_any_node_return(s))
+        return 0;
+    for (uint32_t i = 0; i < s->partition_count; i++) {
+        const struct plan_partition *p = &s->partitions[i];
+        if (p->table_id == table_id && !plan__has_leader(s, p->group_id))
+            return p->group_id;
+    }
+    return 0;
 }
 
-/* Return true if a pending backup may need the last replica of a group that has lost its quorum.
- * Without that replica, the backup would fail. */
+/* Return true if a pending backup may need the last replica of a group. Only a leader can report
+ * that a log is archived, so a group without one is kept until the backups have ended. */
 static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_table *t,
                             struct plan_out *out) {
-    for (uint32_t i = 0; s->backup_pending && i < s->partition_count; i++) {
-        const struct plan_partition *p = &s->partitions[i];
-        if (p->table_id != t->table_id || !has_stranded_replica(s, p))
-            continue;
-        if (out->blocked == NULL) {
-            out->blocked =
-                "it has lost its quorum, and a backup may need the last writes of its "
-                "deleted table: run `tercet recover`, or delete the unfinished backups with "
-                "`tercet archive --delete-backup`";
-            out->blocked_group_id = p->group_id;
-        }
-        return true;
+    const uint64_t group_id = s->backup_pending ? find_leaderless_group(s, t->table_id) : 0;
+    if (group_id != 0 && out->blocked == NULL) {
+        out->blocked = "it has no leader, and a backup may need the last writes of its deleted "
+                       "table: start the nodes that are down, run `tercet recover`, or delete the "
+                       "unfinished backups with `tercet archive --delete-backup`";
+        out->blocked_group_id = group_id;
     }
-    return false;
+    return group_id != 0;
 }
 
 /* The final schema proves to a pending backup that a log is complete. Closing may have given up on
@@ -204,13 +206,13 @@ static void hide_table(const struct plan_snapshot *s, uint32_t table, struct pla
         a->table_index = table;
 }
 
-/* The end of the wait is recorded before any replica is deleted. What is left of a group afterward
- * can look as if it might elect a leader, although it never will. */
+/* The end of the wait is recorded before any replica is deleted, even if there was nothing to wait
+ * for. A partly deleted group cannot be told from one that is electing a leader or needs recovery.
+ */
 static void finish_archiving(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
-    if (!end_captures(s, table, out) || awaits_recovery(s, t, out) ||
-        awaits_final_schema(s, table, out) || awaits_archive(s, t) ||
-        has_hidden_quorum(s, t->table_id)) {
+    if (!end_captures(s, table, out) || awaits_final_schema(s, table, out) ||
+        awaits_recovery(s, t, out) || awaits_archive(s, t) || has_hidden_quorum(s, t->table_id)) {
         hide_table(s, table, out);
         return;
     }
@@ -243,7 +245,7 @@ void plan__deleting(const struct plan_snapshot *s, uint32_t table, struct plan_o
         close_groups(s, table, out);
         return;
     }
-    if (!t->archived && (t->restorable || t->has_captures || s->backup_pending)) {
+    if (!t->archived) {
         finish_archiving(s, table, out);
         return;
     }

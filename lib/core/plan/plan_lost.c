@@ -21,13 +21,6 @@ static bool is_member_lost(const struct plan_snapshot *s, const struct plan_part
            (n->store.len > 0 && !tc_slice_eq(n->store, p->stores[member]));
 }
 
-bool plan__has_lost_member(const struct plan_snapshot *s, const struct plan_partition *p) {
-    for (uint32_t i = 0; i < PLAN_REPLICAS_PER_GROUP; i++)
-        if (is_member_lost(s, p, i))
-            return true;
-    return false;
-}
-
 static bool is_member_absent(const struct plan_snapshot *s, const struct plan_partition *p,
                              uint32_t member) {
     uint32_t node;

@@ -94,8 +94,6 @@ void plan__grow_busy(const struct plan_snapshot *s, uint32_t table, struct plan_
 /* Return true if the node is unreachable and the operator has drained it. The planner does not wait
  * for such a node. */
 bool plan__abandoned(const struct plan_node *n);
-/* Return true if a store that the record names has lost its replica for good. */
-bool plan__has_lost_member(const struct plan_snapshot *s, const struct plan_partition *p);
 /* Return true if one of these groups has no leader and has lost a majority of the stores that held
  * its replicas. */
 bool plan__any_lost(const struct plan_snapshot *s, const uint64_t *group_ids, uint32_t count);

@@ -52,7 +52,7 @@ static void placed_table_gets_replicas_then_becomes_active(void **state) {
 static void deletion_waits_for_an_unreachable_quorum(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
-    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
+    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING, .archived = true};
     struct plan_partition p = {.group_id = 101,
                                .table_id = 100,
                                .nodes = {S("sa"), S("sb"), S("sc")},
@@ -87,7 +87,7 @@ static void deletion_waits_for_an_unreachable_quorum(void **state) {
 static void replica_of_a_dropped_table_goes_when_its_node_returns(void **state) {
     (void)state;
     struct plan_snapshot s = three_nodes();
-    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
+    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING, .archived = true};
     struct plan_partition p = {.group_id = 101,
                                .table_id = 100,
                                .nodes = {S("sa"), S("sb"), S("sc2")},
@@ -384,6 +384,8 @@ static void table_and_indexes_are_created_and_deleted_together(void **state) {
     s.replica_count = 2;
     only_action(&s, PLAN_SET_ACTIVE);
     two[0].status = PLAN_DELETING;
+    only_action(&s, PLAN_MARK_ARCHIVED);
+    two[0].archived = true;
     plan_step(&s, &out);
     assert_int_equal(out.count, 2);
     s.replicas = &led;

@@ -233,10 +233,10 @@ static void deletion_waits_for_transactions_and_says_so(void **state) {
     assert_true(close_at(100) == 0 && table.closing);
     group.txn_unarchived = false;
     assert_int_equal(close_at(100), 0);
-    expect_plan(3, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
     lose_leader(2);
     assert_int_equal(close_at(100), 0);
-    expect_plan(2, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
 }
 
 static void a_group_that_elects_no_leader_is_given_up(void **state) {
@@ -249,7 +249,7 @@ static void a_group_that_elects_no_leader_is_given_up(void **state) {
     lose_leader(2);
     assert_true(close_at(100) == 0 && table.closing);
     assert_int_equal(close_at(101), GROUP);
-    expect_plan(2, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
 }
 
 static void a_pending_backup_gets_the_final_schema_however_late(void **state) {
@@ -257,11 +257,23 @@ static void a_pending_backup_gets_the_final_schema_however_late(void **state) {
     begin_deletion();
     table.schema_version++;
     assert_true(close_at(0) == 0 && close_at(1) == GROUP);
-    expect_plan(3, PLAN_DELETE_REPLICA);
+    expect_plan(1, PLAN_MARK_ARCHIVED);
     s.backup_pending = true;
     expect_plan(1, PLAN_SET_SCHEMA);
     group.schema_version++;
     expect_plan(1, PLAN_MARK_ARCHIVED);
+}
+
+/* The backup cannot finish, and so end the wait for the leftover, until it has the final schema. */
+static void a_leftover_replica_does_not_hold_back_the_final_schema(void **state) {
+    (void)state;
+    begin_deletion();
+    s.backup_pending = true;
+    replicas[2].group_id = GROUP + 1;
+    table.schema_version++;
+    expect_plan(1, PLAN_SET_SCHEMA);
+    group.schema_version++;
+    expect_plan(0, PLAN_MARK_ARCHIVED);
 }
 
 static void closing_waits_for_the_only_member(void **state) {
@@ -319,6 +331,7 @@ int main(void) {
         cmocka_unit_test(deletion_waits_for_transactions_and_says_so),
         cmocka_unit_test(a_group_that_elects_no_leader_is_given_up),
         cmocka_unit_test(a_pending_backup_gets_the_final_schema_however_late),
+        cmocka_unit_test(a_leftover_replica_does_not_hold_back_the_final_schema),
         cmocka_unit_test(closing_waits_for_the_only_member),
         cmocka_unit_test(deletion_waits_for_the_children_of_a_split),
         cmocka_unit_test(an_undone_deletion_replaces_the_final_schema),

@@ -259,7 +259,7 @@ static void dead_members_are_replaced_first(void **state) {
 
 static void deleting_tables_are_not_healed(void **state) {
     (void)state;
-    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
+    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING, .archived = true};
     struct plan_replica held = {.node_index = A1, .group_id = 101, .table_id = 100};
     s.tables = &t;
     s.table_count = 1;

@@ -114,6 +114,8 @@ static void deletion_does_not_wait_for_lost_stores(void **state) {
     (void)state;
     struct plan_snapshot s = two_disks_lost();
     table.status = PLAN_DELETING;
+    assert_true(plans(&s, PLAN_MARK_ARCHIVED));
+    table.archived = true;
     s.replica_count = 0;
     assert_true(plans(&s, PLAN_DROP_TABLE));
     nodes[0].alive = false;
@@ -129,6 +131,7 @@ static void a_replica_that_is_being_created_keeps_the_dropped_id(void **state) {
     (void)state;
     struct plan_snapshot s = two_disks_lost();
     table.status = PLAN_DELETING;
+    table.archived = true;
     s.replica_count = 0;
     nodes[0].creates_replicas = true;
     assert_true(plans(&s, PLAN_DROP_TABLE) && out.actions[0].node_silent);

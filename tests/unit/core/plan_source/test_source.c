@@ -104,6 +104,12 @@ static bool ends_wait(const struct plan_snapshot *s) {
     return out.count == 1 && out.actions[0].type == PLAN_MARK_ARCHIVED;
 }
 
+static bool awaits_recovery(const struct plan_snapshot *s, uint64_t group_id) {
+    plan_step(s, &out);
+    return out.count == 0 && out.blocked && strstr(out.blocked, "tercet recover") &&
+           out.blocked_group_id == group_id;
+}
+
 /* A table's last writes must be archived before its replicas are deleted. */
 static void restorable_table_is_deleted_after_archiving(void **state) {
     (void)state;
@@ -139,8 +145,7 @@ static void restorable_table_is_deleted_after_archiving(void **state) {
     assert_true(ends_wait(&s));
     t.restorable = false;
     held[0].unarchived = true;
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 2);
+    assert_true(ends_wait(&s));
     s.backup_pending = true; /* a backup does not need point-in-time recovery */
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
@@ -188,10 +193,7 @@ static void a_majority_that_is_down_is_awaited(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     nodes[1].draining = nodes[2].draining = true; /* the operator has given them up */
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 0);
-    assert_non_null(strstr(out.blocked, "tercet recover"));
-    assert_int_equal(out.blocked_group_id, group_id);
+    assert_true(awaits_recovery(&s, group_id));
     for (int i = 1; i <= 2; i++) {
         nodes[i].alive = true;
         nodes[i].draining = false;
@@ -200,9 +202,7 @@ static void a_majority_that_is_down_is_awaited(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     s.backup_pending = false; /* the operator has deleted the backup */
-    plan_step(&s, &out);
-    assert_true(out.count > 0);
-    assert_int_equal(out.actions[0].type, PLAN_DELETE_REPLICA);
+    assert_true(ends_wait(&s));
 }
 
 static void the_last_replica_is_kept_for_a_backup(void **state) {
@@ -222,19 +222,15 @@ static void the_last_replica_is_kept_for_a_backup(void **state) {
     s.partitions = &p;
     s.replicas = &survivor;
     s.partition_count = s.replica_count = 1;
-    assert_true(ends_wait(&s)); /* nothing is lost, so a deletion has removed the others */
+    assert_true(awaits_recovery(&s, group_id)); /* the other two disks were rolled back */
     for (int i = 1; i <= 2; i++) {
         nodes[i].alive = false;
         nodes[i].draining = true;
     }
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 0);
-    assert_non_null(strstr(out.blocked, "tercet recover"));
+    assert_true(awaits_recovery(&s, group_id));
     p.epoch = 1;
     nodes[2].alive = true; /* one member is lost, and another was never created */
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 0);
-    assert_non_null(strstr(out.blocked, "tercet recover"));
+    assert_true(awaits_recovery(&s, group_id));
     nodes[0].alive = false; /* the survivor's node misses a round */
     s.replica_count = 0;
     plan_step(&s, &out);
@@ -243,15 +239,62 @@ static void the_last_replica_is_kept_for_a_backup(void **state) {
     plan_step(&s, &out);
     assert_int_equal(out.count, 0);
     p.nodes[0] = S("sb"); /* the record does not even name that node */
-    plan_step(&s, &out);
-    assert_int_equal(out.count, 0);
-    assert_non_null(strstr(out.blocked, "tercet recover"));
+    assert_true(awaits_recovery(&s, group_id));
     nodes[0].draining = true; /* no replica is left */
     assert_true(ends_wait(&s));
 }
 
+/* The deletion has interrupted a split, and two nodes were lost. The parent is recovered first. */
+static void a_child_without_a_record_is_kept_for_a_backup(void **state) {
+    (void)state;
+    uint64_t parent_id = 101;
+    struct plan_table t = {
+        .table_id = 100, .status = PLAN_DELETING, .group_ids = &parent_id, .group_id_count = 1};
+    struct plan_partition p = {.group_id = 101,
+                               .table_id = 100,
+                               .nodes = {S("sa"), S("sb"), S("sc")},
+                               .stores = {S("1"), S("2"), S("3")},
+                               .replica_ids = {1, 2, 3}};
+    struct plan_replica held[3] = {
+        {.group_id = 101, .table_id = 100, .leader = true},
+        {.group_id = 102, .table_id = 100, .parent_group_id = 101},
+        {.group_id = 102, .table_id = 100, .parent_group_id = 101, .node_index = 1}};
+    struct plan_snapshot s = with(&t);
+    s.backup_pending = true;
+    s.partitions = &p;
+    s.partition_count = 1;
+    s.replicas = held;
+    s.replica_count = 2;
+    nodes[1].store = S("a new disk");
+    nodes[2].store = S("another new disk");
+    assert_true(awaits_recovery(&s, 102));
+    s.replica_count = 3; /* a learner makes it look as if the child might elect a leader */
+    held[2].is_blank = true;
+    assert_true(awaits_recovery(&s, 102));
+    held[1].is_blank = true; /* nothing is left to recover */
+    s.replica_count = 2;
+    assert_true(ends_wait(&s));
+}
+
+/* A backup that begins later must not mistake what is left of a group for its last replica. */
+static void every_deletion_is_recorded_before_it_begins(void **state) {
+    (void)state;
+    struct plan_table t = {.table_id = 100, .status = PLAN_DELETING};
+    struct plan_replica held = {.group_id = 101, .table_id = 100};
+    struct plan_snapshot s = with(&t);
+    s.replicas = &held;
+    s.replica_count = 1;
+    assert_true(ends_wait(&s));
+    t.archived = s.backup_pending = true;
+    plan_step(&s, &out);
+    assert_true(out.count == 1 && out.actions[0].type == PLAN_DELETE_REPLICA);
+    assert_null(out.blocked);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_child_without_a_record_is_kept_for_a_backup),
+        cmocka_unit_test(every_deletion_is_recorded_before_it_begins),
         cmocka_unit_test(the_last_replica_is_kept_for_a_backup),
         cmocka_unit_test(a_majority_that_is_down_is_awaited),
         cmocka_unit_test(loaded_table_starts_with_all_partitions),
