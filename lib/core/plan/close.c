@@ -9,8 +9,7 @@ enum close_wait {
     WAIT_UNLIMITED,
 };
 
-/* Return true if the snapshot has both halves of a split group, or the result of its merge. */
-static bool has_successors(const struct plan_snapshot *s, uint64_t group_id) {
+bool plan__has_successors(const struct plan_snapshot *s, uint64_t group_id) {
     uint64_t half_id = 0;
     for (uint32_t i = 0; i < s->replica_count; i++) {
         const struct plan_replica *r = &s->replicas[i];
@@ -41,7 +40,7 @@ static enum close_wait wait_for_group(const struct plan_snapshot *s, const struc
         return !plan__has_current_schema(t, g) || g->txn_unarchived ? WAIT_LIMITED : WAIT_NONE;
     }
     const bool listed = plan__is_among(t->group_ids, t->group_id_count, group_id);
-    if (has_successors(s, group_id) || (!listed && !is_new(s, t, group_id)) ||
+    if (plan__has_successors(s, group_id) || (!listed && !is_new(s, t, group_id)) ||
         plan__any_lost(s, &group_id, 1))
         return WAIT_NONE;
     if (has_hidden_replicas)

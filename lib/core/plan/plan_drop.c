@@ -113,7 +113,9 @@ static uint64_t find_leaderless_group(const struct plan_snapshot *s, uint64_t ta
  * that a log is archived, so a group without one is kept until the backups have ended. */
 static bool awaits_recovery(const struct plan_snapshot *s, const struct plan_table *t,
                             struct plan_out *out) {
-    const uint64_t group_id = s->backup_pending ? find_leaderless_group(s, t->table_id) : 0;
+    if (!s->backup_pending || t->source == PLAN_SOURCE_FAILED)
+        return false;
+    const uint64_t group_id = find_leaderless_group(s, t->table_id);
     if (group_id != 0 && out->blocked == NULL) {
         out->blocked = "it has no leader, and a backup may need the last writes of its deleted "
                        "table: start the nodes that are down, run `tercet recover`, or delete the "
@@ -177,14 +179,14 @@ static void close_groups(const struct plan_snapshot *s, uint32_t table, struct p
     out->blocked_group_id = s->tables[table].stuck_group_id;
 }
 
-/* Return true if any leader that the group may elect has the final schema. */
+/* Return true if any leader that the group may elect rejects writes. */
 static bool is_closed(const struct plan_snapshot *s, const struct plan_table *t,
                       uint64_t group_id) {
     for (uint32_t i = 0; i < s->replica_count; i++)
         if (s->replicas[i].group_id == group_id &&
             s->replicas[i].schema_version == t->schema_version)
             return true;
-    return false;
+    return plan__has_successors(s, group_id);
 }
 
 /* Free the name of a table whose groups must stay. Each group must be closed to writes first, or

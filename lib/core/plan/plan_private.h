@@ -109,6 +109,10 @@ bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct p
  * record, as far as the safety rules in plan.h allow. */
 void plan__orphans(const struct plan_snapshot *s, struct plan_out *out);
 
+/* close.c: return true if the snapshot has both halves of a split group, or the result of its
+ * merge. Such a group never accepts a write again. */
+bool plan__has_successors(const struct plan_snapshot *s, uint64_t group_id);
+
 /* plan_drop.c */
 /* Plan the deletion of every reported replica of the table. Return true if there are none. */
 bool plan__delete_reported_replicas(const struct plan_snapshot *s, uint64_t table_id,

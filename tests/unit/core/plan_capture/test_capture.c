@@ -276,6 +276,32 @@ static void a_leftover_replica_does_not_hold_back_the_final_schema(void **state)
     expect_plan(0, PLAN_MARK_ARCHIVED);
 }
 
+/* The deletion has interrupted the removal of a merged group, which never gets the final schema. */
+static void the_last_replica_of_a_parent_does_not_hold_the_name(void **state) {
+    (void)state;
+    begin_deletion();
+    table.may_hide = s.backup_pending = true;
+    const struct plan_partition records[] = {{.group_id = GROUP - 1, .table_id = 100}, record};
+    s.partitions = records;
+    s.partition_count = 2;
+    replicas[2] = replicas[0];
+    replicas[0] = (struct plan_replica){.group_id = GROUP - 1, .table_id = 100};
+    expect_plan(0, PLAN_HIDE_TABLE);
+    replicas[1].parent_group_id = GROUP - 2;
+    replicas[1].right_group_id = GROUP - 1;
+    expect_plan(1, PLAN_HIDE_TABLE);
+}
+
+static void no_backup_needs_a_table_whose_load_has_failed(void **state) {
+    (void)state;
+    begin_deletion();
+    s.backup_pending = true;
+    lose_leader(1);
+    expect_plan(0, PLAN_MARK_ARCHIVED);
+    table.source = PLAN_SOURCE_FAILED;
+    expect_plan(1, PLAN_MARK_ARCHIVED);
+}
+
 static void closing_waits_for_the_only_member(void **state) {
     (void)state;
     begin_deletion();
@@ -332,6 +358,8 @@ int main(void) {
         cmocka_unit_test(a_group_that_elects_no_leader_is_given_up),
         cmocka_unit_test(a_pending_backup_gets_the_final_schema_however_late),
         cmocka_unit_test(a_leftover_replica_does_not_hold_back_the_final_schema),
+        cmocka_unit_test(the_last_replica_of_a_parent_does_not_hold_the_name),
+        cmocka_unit_test(no_backup_needs_a_table_whose_load_has_failed),
         cmocka_unit_test(closing_waits_for_the_only_member),
         cmocka_unit_test(deletion_waits_for_the_children_of_a_split),
         cmocka_unit_test(an_undone_deletion_replaces_the_final_schema),
