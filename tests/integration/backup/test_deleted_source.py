@@ -152,6 +152,35 @@ def test_a_backup_waits_for_a_group_with_one_lost_and_one_missing_replica(six_no
     recover_for_backup(cluster, table, arn, [lost])
 
 
+def test_a_backup_waits_for_the_children_of_an_interrupted_split(six_nodes):
+    cluster, db = six_nodes, six_nodes.client()
+    table = make_table(db, "halved", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 100, "WriteCapacityUnits": 100})
+    cluster.settle()
+    [parent] = {r["gid"] for _, r in cluster.replicas(table)}
+    lost = move_away_from_the_system_group(cluster, parent)
+    cluster.wait_until_archived()
+    cluster.kill("archiver-a")
+    put(db, table, range(5))
+
+    def children():
+        return [r for r in cluster.partitions() if r["parent"] == parent]
+    log, autoadmin = cluster.data / "log/autoadmin-a.log", cluster.pid("autoadmin-a")
+    cluster.tercet("split", str(parent), "--no-wait", "--data", cluster.data)
+    wait_for("the split is requested", 60, lambda: f"gid={parent} action=ask " in log.read_text(), 0.002)
+    os.kill(autoadmin, signal.SIGSTOP)  # usually before it has recorded the children
+    try:
+        wait_for("the children serve", 60, lambda: len(children()) == 6 and sum(r["role"] == "leader" for r in children()) == 2)
+        epoch = max(r["epoch"] for r in children())
+        arn = db.create_backup(TableName=table, BackupName="last")["BackupDetails"]["BackupArn"]
+        db.delete_table(TableName=table)
+    finally:
+        os.kill(autoadmin, signal.SIGCONT)
+    wait_for("the children have the final schema", 60, lambda: min(r["epoch"] for r in children()) > epoch)
+    cluster.kill(*lost)
+    wait_for("no leader can archive the writes", 30, lambda: all(r["role"] != "leader" for r in children()))
+    recover_for_backup(cluster, table, arn, lost)
+
+
 def recover_for_backup(cluster, table, arn, lost):
     db = cluster.client()
     cluster.one("start", "archiver-a")
