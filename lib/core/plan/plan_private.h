@@ -110,7 +110,7 @@ bool plan__creation_lost(const struct plan_snapshot *s, uint32_t table, struct p
 void plan__orphans(const struct plan_snapshot *s, struct plan_out *out);
 
 /* close.c: return true if the snapshot has both halves of a split group, or the result of its
- * merge. Such a group never accepts a write again. */
+ * merge. Every leader that such a group elects rejects writes. */
 bool plan__has_successors(const struct plan_snapshot *s, uint64_t group_id);
 
 /* plan_drop.c */

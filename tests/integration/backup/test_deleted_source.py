@@ -166,7 +166,7 @@ def test_a_backup_waits_for_the_children_of_an_interrupted_split(six_nodes):
         return [r for r in cluster.partitions() if r["parent"] == parent]
     log, autoadmin = cluster.data / "log/autoadmin-a.log", cluster.pid("autoadmin-a")
     cluster.tercet("split", str(parent), "--no-wait", "--data", cluster.data)
-    wait_for("the split is requested", 60, lambda: f"gid={parent} action=ask " in log.read_text(), 0.002)
+    wait_for("the split is requested", 60, lambda: f"gid={parent} action=ask step=" in log.read_text(), 0.002)
     os.kill(autoadmin, signal.SIGSTOP)  # usually before it has recorded the children
     try:
         wait_for("the children serve", 60, lambda: len(children()) == 6 and sum(r["role"] == "leader" for r in children()) == 2)

@@ -276,7 +276,7 @@ static void a_leftover_replica_does_not_hold_back_the_final_schema(void **state)
     expect_plan(0, PLAN_MARK_ARCHIVED);
 }
 
-/* The deletion has interrupted the removal of a merged group, which never gets the final schema. */
+/* The deletion has interrupted the removal of a merge's parent, which gets no final schema. */
 static void the_last_replica_of_a_parent_does_not_hold_the_name(void **state) {
     (void)state;
     begin_deletion();
