@@ -322,6 +322,24 @@ def test_a_transaction_whose_primary_partition_has_no_leader(six_nodes):
             with contextlib.suppress(db.exceptions.ClientError):  # slow disks cause leader changes, and this client does not retry
                 done.append(write(db, key))
     victims = [cluster.pid(node) for node in (*lost, "router-b")]
+
+    def signal_victims(number):
+        for pid in victims:
+            os.kill(pid, number)
+
+    def is_locked():
+        return any(cluster.metrics(node)["tercet_storage_transaction_age_seconds"] > 2 for node in survivors)
+
+    def pause_during_a_lock():
+        """A leader change lines the writers up, so that at times none of them holds a lock. The victims then continue."""
+        signal_victims(signal.SIGSTOP)
+        if poll(6, is_locked):
+            return True
+        signal_victims(signal.SIGCONT)
+        before = len(done)
+        wait_for("transactions continue", 30, lambda: len(done) > before + 32)
+        let_time_pass(random.uniform(0, 1), "the next pause meets the writers in another phase")
+        return False
     with ThreadPoolExecutor(32) as pool:
         for control in controls:
             control.slow(150, 1)  # transactions then spend most of their time holding a lock here
@@ -329,10 +347,9 @@ def test_a_transaction_whose_primary_partition_has_no_leader(six_nodes):
             pool.submit(write_until_disconnected, str(n))
         try:
             wait_for("transactions are in progress", 30, lambda: len(done) > 100)
+            wait_for("an item stays locked", 120, pause_during_a_lock)
         finally:
-            for pid in victims:
-                os.kill(pid, signal.SIGKILL)
-    wait_for("an item stays locked", 30, lambda: any(cluster.metrics(node)["tercet_storage_transaction_age_seconds"] > 2 for node in survivors))
+            signal_victims(signal.SIGKILL)
     for control in controls:
         control.heal_disk()
     for _ in range(300):  # a minute, in steps that are shorter than a leader's lease
