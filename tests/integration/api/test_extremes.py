@@ -60,6 +60,17 @@ def scan(db, table):
     return [i for page in db.get_paginator("scan").paginate(TableName=table, ConsistentRead=True) for i in page["Items"]]
 
 
+def transact(db, actions):
+    """Resend the transaction while an overloaded node throttles it, which SDKs leave to the application."""
+    def send():
+        try:
+            return db.transact_write_items(TransactItems=actions)
+        except db.exceptions.TransactionCanceledException as error:
+            if {reason["Code"] for reason in error.response["CancellationReasons"]} - {"None"} != {"ThrottlingError"}:
+                raise
+    wait_for("the transaction is admitted", 60, send, interval=1)
+
+
 def assert_scrubs_clean(cluster):
     done = cluster.tercet("scrub", "--data", cluster.data, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -71,7 +82,7 @@ def test_the_widest_table_is_written_snapshotted_and_restored(roomy):
     db.put_item(TableName=table, Item=item(0, size=400 << 10, local=False))
     # The first item, its index rows and its old image leave no room for the keys of the other 99 in one log entry.
     items = [item(0, b"b", 200 << 10)] + [item(n) for n in range(1, 100)]
-    db.transact_write_items(TransactItems=[{"Put": {"TableName": table, "Item": i}} for i in items])
+    transact(db, [{"Put": {"TableName": table, "Item": i}} for i in items])
     assert scan(db, table) == items
     wait_for("the last index is complete", 60, lambda: count_rows(db, table, f"g{19:0254}") == 100)
 
@@ -89,7 +100,7 @@ def test_a_large_put_after_many_index_keys_is_stored(roomy):
     db = roomy.client()
     table = create(db, "crowded", global_count=20)
     items = [item(n) for n in range(68)] + [key(68) | {"v": {"B": bytes(400_000)}}]
-    db.transact_write_items(TransactItems=[{"Put": {"TableName": table, "Item": i}} for i in items])
+    transact(db, [{"Put": {"TableName": table, "Item": i}} for i in items])
     assert scan(db, table) == items
 
 
@@ -99,12 +110,12 @@ def test_small_updates_of_large_items_lose_nothing(roomy):
     keys = [{"pk": {"S": str(n)}} for n in range(24)]
     put_all(db, table, [k | {"v": {"S": "x" * 400_000}} for k in keys])
     update = {"TableName": table, "UpdateExpression": "ADD n :n", "ExpressionAttributeValues": {":n": {"N": "1"}}}
-    db.transact_write_items(TransactItems=[{"Put": {"TableName": first, "Item": keys[0]}}] + [{"Update": update | {"Key": k}} for k in keys])
+    transact(db, [{"Put": {"TableName": first, "Item": keys[0]}}] + [{"Update": update | {"Key": k}} for k in keys])
     assert [(i["n"]["N"], len(i["v"]["S"])) for i in scan(db, table)] == [("1", 400_000)] * 24
 
     check = {"TableName": table, "ConditionExpression": "attribute_not_exists(pk)", "ReturnValuesOnConditionCheckFailure": "ALL_OLD"}
     with pytest.raises(db.exceptions.TransactionCanceledException) as raised:
-        db.transact_write_items(TransactItems=[{"ConditionCheck": check | {"Key": k}} for k in keys])
+        transact(db, [{"ConditionCheck": check | {"Key": k}} for k in keys])
     assert [reason.get("Item", {}).get("pk") for reason in raised.value.response["CancellationReasons"]] == [k["pk"] for k in keys]
 
 
@@ -113,7 +124,7 @@ def test_one_partition_key_is_split_by_size_or_reported(cramped):
     table, collection = create(db, "events", global_count=1), create(db, "collection", local_count=1)
     items = [item(n, size=30_000) for n in range(20)]
     for name in (table, collection):
-        db.transact_write_items(TransactItems=[{"Put": {"TableName": name, "Item": i}} for i in items])
+        transact(db, [{"Put": {"TableName": name, "Item": i}} for i in items])
 
     def sizes(name):
         ended = {gid for order in orders(cramped) if order["step"] in ("retiring", "done") for gid in order["parents"]}
