@@ -2,7 +2,9 @@
 import os
 import signal
 
-from conftest import make_table, unarchived, wait_for
+import pytest
+
+from conftest import make_table, start, unarchived, wait_for
 from test_backup_api import switch
 from test_recover import recover, wait_for_stable_plan
 from test_restore import ended, gap, put, restored, scan
@@ -127,8 +129,14 @@ def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
     recover_for_backup(cluster, table, arn, lost)
 
 
-def test_a_backup_waits_for_a_group_with_one_lost_and_one_missing_replica(six_nodes):
-    cluster, db = six_nodes, six_nodes.client()
+@pytest.fixture
+def patient_cluster(request):
+    """Six storage nodes, whose replicas are not replaced while they are down."""
+    yield from start(request, "--nodes-per-zone", "2", env={"TERCET_REPLACE_AFTER_MS": "3600000"})
+
+
+def test_a_backup_waits_for_a_group_with_one_lost_and_one_missing_replica(patient_cluster):
+    cluster, db = patient_cluster, patient_cluster.client()
 
     def replicas(table):
         return [r for r in cluster.partitions() if r["table"] == table]
