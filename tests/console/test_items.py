@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import expect
 
 from conftest import make_table
-from driver import AWKWARD, AWKWARD_SHOWN
+from driver import AWKWARD, AWKWARD_SHOWN, REDRAWN
 from waiting import wait_for
 
 DIGITS = "12345678901234567890123456789012345678"
@@ -58,6 +58,7 @@ def add_attribute(page, name, kind):
     click(page, "Add attribute")
     field(page, "Name of new attribute").fill(name)
     field(page, f"Type of {name}").select_option(label=kind)
+    page.evaluate(REDRAWN)  # the next frame replaces the value's field with one of the new type
 
 
 def choose_file(page, content):
