@@ -16,7 +16,7 @@ from datacenter import EDGE_HOST
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GUIDE, CERTIFICATES = ROOT / "docs/operating/deployment.md", ROOT / "docs/runbooks/certificates.md"
 SCALING, UPGRADING = ROOT / "docs/operating/scaling.md", ROOT / "docs/operating/upgrading.md"
-ONE_MACHINE = ROOT / "docs/operating/one-machine.md"
+ONE_MACHINE, SDKS = ROOT / "docs/operating/one-machine.md", ROOT / "docs/using/sdks.md"
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
 
 
@@ -56,10 +56,10 @@ def follow(datacenter, page, heading):
 class Ledger:
     """A client that writes continuously through one router and records the acknowledged writes."""
 
-    def __init__(self, datacenter, host=C):
+    def __init__(self, datacenter, host=C, **options):
         self.directory, self.acknowledged, self.errors = datacenter.home / "cluster", set(), []
         self.stopping, self.writing = threading.Event(), threading.Lock()
-        self.db = db = self.client(host)
+        self.db = db = self.client(host, **options)
         db.create_table(TableName="ledger", KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}], BillingMode="PAY_PER_REQUEST",
                         AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}])
         db.get_waiter("table_exists").wait(TableName="ledger", WaiterConfig={"Delay": 1})
@@ -104,7 +104,7 @@ class Ledger:
         expected = set(self.acknowledged) if expected is None else expected
         pages = self.client(host).get_paginator("scan").paginate(TableName=table, ConsistentRead=True)
         assert expected <= {item["pk"]["S"] for page in pages for item in page["Items"]}
-        assert not self.errors
+        assert not self.errors, self.errors
 
     def back_up(self, host, seconds):
         db, self.backed_up = self.client(host), set(self.acknowledged)

@@ -10,16 +10,18 @@ from botocore.exceptions import ClientError
 from commands import wait_for
 
 from datacenter import EDGE_HOST, EDGE_IP
-from manual import CERTIFICATES, GUIDE, ONE_MACHINE, SCALING, UPGRADING, A, B, C, Ledger, blocks, execute, follow, status
+from manual import CERTIFICATES, GUIDE, ONE_MACHINE, SCALING, SDKS, UPGRADING, A, B, C, Ledger, blocks, execute, follow, status
 
 STORAGE_UNITS = ("tercet@storage", "tercet@storage-extra1", "tercet@storage-extra2")
+# While there is only one router, clients retry as long as the manual recommends.
+RETRIES = int(re.search(r"AWS_MAX_ATTEMPTS=(\d+)", SDKS.read_text())[1]) - 1
 
 
 @pytest.fixture(scope="module")
 def ledger(datacenter):
     datacenter.boot(A)
     follow(datacenter, ONE_MACHINE, "Install")
-    ledger = Ledger(datacenter, A)
+    ledger = Ledger(datacenter, A, retries=RETRIES)
     yield ledger
     ledger.stop()
 
@@ -99,7 +101,7 @@ def test_restore_from_the_copy(datacenter, ledger):
 def test_add_a_load_balancer_and_prometheus(datacenter, ledger):
     datacenter.boot(EDGE_IP)
     follow(datacenter, GUIDE, "Add a load balancer")
-    ledger.use_router(EDGE_HOST)
+    ledger.use_router(EDGE_HOST, retries=RETRIES)
     follow(datacenter, GUIDE, "Set up Prometheus")
     assert_prometheus_scrapes(datacenter, check(datacenter, ledger))
 
