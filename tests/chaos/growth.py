@@ -37,7 +37,7 @@ class Growth(Scenario):
 
     @staticmethod
     def call(client, operation, **body):
-        """Retry a control plane request until it succeeds."""
+        """Retry a control plane request for up to a minute, and return the last response."""
         until = time.monotonic() + 60
         while True:
             outcome, answer = client.call(operation, body)
@@ -48,7 +48,10 @@ class Growth(Scenario):
     def restore(self, runner, client, n, at):
         began, targets = time.monotonic(), [f"{table}-then-{n}" for table in bank.TABLES]
         for table, target in zip(bank.TABLES, targets):
-            self.call(client, "RestoreTableToPointInTime", SourceTableName=table, TargetTableName=target, RestoreDateTime=at)
+            answer = self.call(client, "RestoreTableToPointInTime", SourceTableName=table, TargetTableName=target, RestoreDateTime=at)
+            if "__type" in answer and "Table" not in self.call(client, "DescribeTable", TableName=target):
+                runner.problems.append(f"the restore of {table} to {at} was rejected for 60 s: {answer}")
+                return
         while any(self.call(client, "DescribeTable", TableName=t).get("Table", {}).get("TableStatus") != "ACTIVE" for t in targets):
             if time.monotonic() > began + 180:
                 runner.problems.append(f"the bank was not restored to {at} within 180 s")
