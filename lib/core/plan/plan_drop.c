@@ -209,8 +209,8 @@ static void hide_table(const struct plan_snapshot *s, uint32_t table, struct pla
 }
 
 /* The end of the wait is recorded before any replica is deleted, even if there was nothing to wait
- * for. A partly deleted group cannot be told from one that is electing a leader or needs recovery.
- */
+ * for. A partly deleted group cannot be distinguished from one that is electing a leader or needs
+ * recovery. */
 static void finish_archiving(const struct plan_snapshot *s, uint32_t table, struct plan_out *out) {
     const struct plan_table *t = &s->tables[table];
     if (!end_captures(s, table, out) || awaits_final_schema(s, table, out) ||
