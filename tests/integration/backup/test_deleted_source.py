@@ -102,15 +102,21 @@ def move_away_from_the_system_group(cluster, group, zones="bc"):
     return chosen
 
 
-def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
-    cluster, db = six_nodes, six_nodes.client()
-    table = make_table(db, "doomed", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 100, "WriteCapacityUnits": 100})
+def make_unarchived_table(cluster, db, name):
+    """Stop the archiver and write to a new table. Return it, its only group, and two nodes whose loss spares the system group."""
+    table = make_table(db, name, BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 100, "WriteCapacityUnits": 100})
     cluster.settle()
     [group] = {r["gid"] for _, r in cluster.replicas(table)}
-    lost = move_away_from_the_system_group(cluster, group)
+    nodes = move_away_from_the_system_group(cluster, group)
     cluster.wait_until_archived()
     cluster.kill("archiver-a")
     put(db, table, range(5))
+    return table, group, nodes
+
+
+def test_a_backup_waits_for_the_recovery_of_its_deleted_table(six_nodes):
+    cluster, db = six_nodes, six_nodes.client()
+    table, group, lost = make_unarchived_table(cluster, db, "doomed")
     arn = db.create_backup(TableName=table, BackupName="last")["BackupDetails"]["BackupArn"]
 
     def epochs():
@@ -162,13 +168,7 @@ def test_a_backup_waits_for_a_group_with_one_lost_and_one_missing_replica(patien
 
 def test_a_backup_waits_for_the_children_of_an_interrupted_split(six_nodes):
     cluster, db = six_nodes, six_nodes.client()
-    table = make_table(db, "halved", BillingMode="PROVISIONED", ProvisionedThroughput={"ReadCapacityUnits": 100, "WriteCapacityUnits": 100})
-    cluster.settle()
-    [parent] = {r["gid"] for _, r in cluster.replicas(table)}
-    lost = move_away_from_the_system_group(cluster, parent)
-    cluster.wait_until_archived()
-    cluster.kill("archiver-a")
-    put(db, table, range(5))
+    table, parent, lost = make_unarchived_table(cluster, db, "halved")
 
     def children():
         return [r for r in cluster.partitions() if r["parent"] == parent]
