@@ -5,6 +5,9 @@
  * its predecessor until its LEAD entry is committed, so the replica must also have applied an entry
  * of the current ballot. In a quiet group, the heartbeats between nodes show that the replica is
  * still up to date (core/paxos). A leader is up to date until its lease ends.
+ *
+ * The applied index can decrease: a replica without a B-tree advances it along the log, and then
+ * gets a B-tree of an earlier index. That replica is not up to date until it has caught up again.
  */
 #ifndef TC_ENGINE_STORE_GROUP_STALENESS_H
 #define TC_ENGINE_STORE_GROUP_STALENESS_H

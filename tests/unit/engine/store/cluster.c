@@ -325,7 +325,8 @@ static void run_jobs(struct cluster *c, struct node *n) {
         store_job_run(j);
         store_job_done(n->store, j);
     }
-    for (struct store_job *j; !c->jobs_hang && (j = store_job_take(n->store)) != NULL;) {
+    const bool jobs_hang = c->jobs_hang || n->jobs_hang;
+    for (struct store_job *j; !jobs_hang && (j = store_job_take(n->store)) != NULL;) {
         struct late_job *late = calloc(1, sizeof *late);
         late->job = j;
         late->at_ns = disk_time(c);

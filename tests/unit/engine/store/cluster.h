@@ -36,6 +36,7 @@ struct node {
     bool cut;                  /* partitioned: no message arrives or leaves */
     bool full;                 /* the directory lists it as full */
     bool reads_hang;           /* the reader threads make no progress */
+    bool jobs_hang;            /* the disk threads make no progress */
     bool saves_hang;           /* no small file is saved */
     uint64_t background_syncs; /* made by jobs and log batches, and not by the store thread */
     uint32_t disk_ms;          /* extra latency of every WAL batch */
@@ -57,7 +58,7 @@ struct cluster {
     uint64_t pushes;
     struct tc_prng prng;
     uint32_t disk_max_ms; /* maximum random latency of batches and jobs; 0 for none */
-    bool jobs_hang;       /* the disk threads make no progress */
+    bool jobs_hang;       /* on every node */
     /* Called when a store sends rows to a global index. If NULL, the rows are rejected. */
     void (*on_rows)(struct cluster *c, struct node *from, const struct store_effect *e);
     /* Called when a store sends a transaction request to another group. If NULL, the request is

@@ -18,6 +18,7 @@ static struct cluster *start_cluster(const char *mutant, uint64_t lease_ms) {
     o.segment_bytes = 4 << 20;
     o.wal_max_bytes = 64 << 20;
     o.lease_ms = lease_ms;
+    o.readers = 1; /* so that reads can hang */
     tc_mutant = mutant;
     cluster_init(&c, 6, &o);
     cluster_create_group(&c);
@@ -100,12 +101,58 @@ static void a_child_without_a_leader_is_not_current(void **state) {
     assert_true(child_without_leader_is_current("leaderless-child-serves-reads"));
 }
 
+static bool spare_is(struct cluster *c, enum replica_state state) {
+    const struct replica *r = store__find(c->nodes[SPARE].store, GID);
+    return r && r->state == state;
+}
+
+static void run_until_spare_is(struct cluster *c, enum replica_state state) {
+    for (int ms = 0; !spare_is(c, state); ms++) {
+        assert_true(ms < 60000);
+        cluster_run(c, 1);
+    }
+}
+
+/* A lost member is replaced. The new one follows the log while its snapshot is being written, and
+ * then takes a while to apply the entries since that snapshot. */
+static bool new_member_serves_stale_item(const char *mutant) {
+    struct cluster *c = start_cluster(mutant, 300);
+    struct op read = {.op = TERCET__PB__ITEM_OP__ITEM_GET, .key = 1};
+    cluster_report_directory(c, 1);
+    c->epoch = 0;
+    cluster_stop(c, (cluster_leader(c) + 1) % NODES, /* power_loss= */ true);
+    run_until_spare_is(c, REPLICA_INSTALLING);
+    c->nodes[SPARE].jobs_hang = c->nodes[SPARE].reads_hang = true;
+    for (int i = 0; i < 20; i++) {
+        cluster_put(c, 1, "new");
+        cluster_run(c, 100);
+    }
+    c->nodes[SPARE].jobs_hang = false;
+    run_until_spare_is(c, REPLICA_OK);
+    cluster_run(c, 100);
+    const struct replica *spare = store__find(c->nodes[SPARE].store, GID);
+    assert_true(spare->data.applied.index + 20 <= spare->status.commit);
+    const bool stale = store__staleness_allows_reads(spare);
+    c->nodes[SPARE].reads_hang = false;
+    cluster_run(c, 500);
+    assert_int_equal(cluster_do(c, SPARE, &read), TC_OK);
+    cluster_deinit(c);
+    return stale;
+}
+
+static void a_new_member_serves_reads_only_after_catching_up(void **state) {
+    (void)state;
+    assert_false(new_member_serves_stale_item(NULL));
+    assert_true(new_member_serves_stale_item("old-snapshot-serves-reads"));
+}
+
 int staleness_tests(void);
 
 int staleness_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_leader_without_a_lease_stops_serving_reads),
         cmocka_unit_test(a_child_without_a_leader_is_not_current),
+        cmocka_unit_test(a_new_member_serves_reads_only_after_catching_up),
     };
     return cmocka_run_group_tests_name("staleness", tests, NULL, NULL);
 }
