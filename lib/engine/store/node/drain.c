@@ -4,19 +4,45 @@
 #include "engine/store/group/group.h"
 #include "engine/store/node/node.h"
 
+enum {
+    RETURN_COUNT_MAX = 2, /* each peer returns a leadership once if its disk is bad */
+};
+
+static uint64_t lease_ns(const struct replica *r) {
+    return r->store->options.lease_ms * STORE_MS_NS;
+}
+
+/* Stores that shut down together would pass a leadership around until their time is up, and log
+ * an entry each time. A leadership that keeps returning therefore stays for one lease period. It
+ * does not delay the shutdown, because its group is about to lose its quorum. */
+static bool keeps_returning(struct replica *r) {
+    const struct replica_group *g = &r->group;
+    if (r->status.role != PAXOS_LEADER)
+        return false;
+    if (r->drain.ballot != g->term_ballot) {
+        const bool returned = g->term_ended_ns != 0 && g->term_ns < g->term_ended_ns + lease_ns(r);
+        r->drain.ballot = g->term_ballot;
+        r->drain.return_count = returned ? r->drain.return_count + 1 : 0;
+    }
+    return r->drain.return_count > RETURN_COUNT_MAX &&
+           store__now_ns(r->store) < g->term_ns + lease_ns(r);
+}
+
 /* Return true if the replica leads, or has just resigned and not yet heard its successor. The
  * resignation may still be in flight, and the successor may need this replica's promise. */
 static bool is_needed_by_group(const struct replica *r) {
-    uint64_t lease_ns = r->store->options.lease_ms * STORE_MS_NS;
     if (r->status.role == PAXOS_LEADER)
         return true;
-    return r->status.successor != 0 && store__now_ns(r->store) < r->group.term_ended_ns + lease_ns;
+    return r->status.successor != 0 &&
+           store__now_ns(r->store) < r->group.term_ended_ns + lease_ns(r);
 }
 
 bool store_drain(struct store *s) {
     bool needed = false;
     for (size_t i = 0; i < s->replica_count; i++) {
         store__group_flush(s->replicas[i]);
+        if (keeps_returning(s->replicas[i]))
+            continue;
         (void)store__group_resign(s->replicas[i], /* leaves= */ false);
         needed = needed || is_needed_by_group(s->replicas[i]);
     }
@@ -46,8 +72,7 @@ static bool transfer_leadership(struct replica *r, uint64_t now_ns) {
 
 void store__drain_if_save_hangs(struct replica *r, uint64_t now_ns) {
     const struct replica_descriptor *d = &r->data.descriptor;
-    if (d->state == DESC_REPLACING &&
-        now_ns > d->began_ns + SAVE_LEASES_MAX * r->store->options.lease_ms * STORE_MS_NS)
+    if (d->state == DESC_REPLACING && now_ns > d->began_ns + SAVE_LEASES_MAX * lease_ns(r))
         (void)transfer_leadership(r, now_ns);
 }
 

@@ -42,6 +42,34 @@ static void a_full_store_leads_only_if_no_other_responds(void **state) {
     }
 }
 
+static uint64_t last_index(int node) {
+    Tercet__Pb__NodeInfoReply *info = cluster_info(&c, node);
+    const uint64_t index = info->replicas[0]->applied;
+    tercet__pb__node_info_reply__free_unpacked(info, NULL);
+    return index;
+}
+
+/* Each election logs one entry. No node exits, as if all were still writing checkpoints. */
+static void nodes_that_stop_together_hold_few_elections(void **state) {
+    (void)state;
+    for (int count = 2; count <= NODES; count++) {
+        const int leader = start_cluster();
+        const uint64_t before = last_index(leader);
+        int drained_ms = 0;
+        for (int ms = 1; ms <= 5000; ms++) {
+            bool drained = true;
+            for (int i = 0; i < count; i++)
+                drained = store_drain(c.nodes[(leader + i) % NODES].store) && drained;
+            if (drained && drained_ms == 0)
+                drained_ms = ms;
+            cluster_run(&c, 1);
+        }
+        assert_in_range(last_index(leader) - before, 1, 20);
+        assert_in_range(drained_ms, 1, c.options.lease_ms / 2);
+        cluster_deinit(&c);
+    }
+}
+
 static void write_much(void) {
     static char value[20000];
     memset(value, 'x', sizeof value - 1);
@@ -68,6 +96,7 @@ static void one_checkpoint_saves_the_replay(void **state) {
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_full_store_leads_only_if_no_other_responds),
+        cmocka_unit_test(nodes_that_stop_together_hold_few_elections),
         cmocka_unit_test(one_checkpoint_saves_the_replay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
