@@ -131,6 +131,7 @@ struct suite_proc {
     uint64_t archive_opens; /* files of the object store that it has opened */
     uint32_t cpu_slowness;  /* factor on charged CPU time; 0: code takes no time */
     uint64_t cpu_free_ns;   /* its CPU is busy until then */
+    uint64_t opened_ns;     /* when it last finished opening a store */
     struct tc_prng prng;    /* for getrandom */
     uint64_t origin_ns;     /* of its monotonic clock */
     int32_t drift_ppm;

@@ -1,5 +1,6 @@
 #include "sim/suite/scenario/overload.h"
 
+#include "base/minmax.h"
 #include "base/probe.h"
 #include "proto/storage.pb-c.h"
 #include "sim/suite/admin/query.h"
@@ -125,8 +126,13 @@ struct user {
 static struct user users[USED_TABLES];
 static bool stopping;
 
+/* Opening a store syncs the files of each checkpointed replica. That time depends on the seed's
+ * disk and not on the elections, so it does not count. */
 static void record_latency(struct suite *s, const struct user *u) {
-    uint64_t ms = (s->now_ns - u->began_ns) / SUITE_MS;
+    uint64_t from_ns = u->began_ns;
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        from_ns = max_u64(from_ns, s->procs[i].opened_ns);
+    uint64_t ms = (s->now_ns - from_ns) / SUITE_MS;
     if (ms >= 1000)
         suite_trace(s, "---- a request to table overload%u takes %lu ms", u->table,
                     (unsigned long)ms);
