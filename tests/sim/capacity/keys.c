@@ -29,7 +29,8 @@ static const struct load loads[] = {
     {"156 clients that take turns", 0, 0, 0, 156, 0.60, 0.05, 1},
     {"rising keys", 0, 0, 100, 0, 1, 1, 0},
     {"one item 90 %", 0, 90, 0, 0, 1, 1, 0},
-    {"70 % rising, the rest uniform", 0, 0, 70, 0, 0.78, 1, 1},
+    /* Any split leaves 85 % to one child. About one sample in 600 looks better by chance. */
+    {"70 % rising, the rest uniform", 0, 0, 70, 0, 1, 1, 0.06},
 };
 
 struct client {
