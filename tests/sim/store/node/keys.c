@@ -29,7 +29,8 @@ void world_keys_follow(struct world_node *n) {
     TC_ASSERT(err == TC_OK);
 }
 
-/* The parents of splits and merges are not rewritten, because autoadmin soon deletes them. */
+/* The parents of splits and merges are not rewritten, because autoadmin soon deletes them. That
+ * includes a replica whose damaged log never reached the end. */
 static void delete_retired(struct world_node *n) {
     Tercet__Pb__DeleteReplicaRequest req = TERCET__PB__DELETE_REPLICA_REQUEST__INIT;
     req.retired = true;
@@ -37,7 +38,8 @@ static void delete_retired(struct world_node *n) {
     for (uint32_t i = 0; n->store && i < n->w->group_count; i++) {
         req.group_id = n->w->groups[i].group_id;
         const struct replica *r = store__find(n->store, req.group_id);
-        if (r && r->group.seal && r->group.seal->done)
+        const bool is_left_behind = r && r->state == REPLICA_LOST && n->w->groups[i].superseded;
+        if (is_left_behind || (r && r->group.seal && r->group.seal->done))
             TC_IGNORE(store_delete_request(n->store, &req)); /* the caller tries again */
     }
     world_node_pump(n);
