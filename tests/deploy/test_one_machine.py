@@ -13,7 +13,7 @@ from datacenter import EDGE_HOST, EDGE_IP
 from manual import CERTIFICATES, GUIDE, ONE_MACHINE, SCALING, SDKS, UPGRADING, A, B, C, Ledger, blocks, execute, follow, status
 
 STORAGE_UNITS = ("tercet@storage", "tercet@storage-extra1", "tercet@storage-extra2")
-# While there is only one router, clients retry as long as the manual recommends.
+# In the steps that restart the only router, clients retry as long as the manual recommends.
 RETRIES = int(re.search(r"AWS_MAX_ATTEMPTS=(\d+)", SDKS.read_text())[1]) - 1
 
 
@@ -21,7 +21,7 @@ RETRIES = int(re.search(r"AWS_MAX_ATTEMPTS=(\d+)", SDKS.read_text())[1]) - 1
 def ledger(datacenter):
     datacenter.boot(A)
     follow(datacenter, ONE_MACHINE, "Install")
-    ledger = Ledger(datacenter, A, retries=RETRIES)
+    ledger = Ledger(datacenter, A)
     yield ledger
     ledger.stop()
 
@@ -64,6 +64,7 @@ def test_a_storage_node_is_down(datacenter, ledger, unit):
 
 
 def test_the_machine_loses_power(datacenter, ledger):
+    ledger.use_router(A, retries=RETRIES)
     with ledger.paused():
         datacenter.machines[A].power_off()
         datacenter.boot(A)
