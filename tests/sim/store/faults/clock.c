@@ -45,6 +45,14 @@ void world_clock_next(struct world *w) {
                NULL);
 }
 
+void world_clock_correct_if_tied(struct world *w) {
+    uint32_t lost = 0;
+    for (uint32_t i = 0; i < w->swarm.nodes; i++)
+        lost += w->nodes[i].lost;
+    if (w->clock.off_ns < 0 && w->swarm.nodes - lost == 2)
+        set_clock_error(w, 0);
+}
+
 uint64_t world_clock_latest_ns(const struct world *w, uint64_t now_ns) {
     uint64_t drift_ns = now_ns / 1000000 * (uint64_t)w->swarm.drift_ppm;
     return WORLD_WALL_S * UINT64_C(1000000000) + UINT64_C(1000000000) + now_ns + drift_ns;

@@ -28,6 +28,9 @@ struct world_clock {
 void world_clock_init(struct world *w);
 /* Make the wrong clock jump again. In the calm phase it keeps its last error. */
 void world_clock_next(struct world *w);
+/* Of only two clocks the earlier one counts, so a slow one delays expiry until an operator corrects
+ * it. Do what that operator does. */
+void world_clock_correct_if_tied(struct world *w);
 /* Return the latest time that a correct clock can show at now_ns, allowing for jitter and drift. */
 uint64_t world_clock_latest_ns(const struct world *w, uint64_t now_ns);
 /* Call while all nodes are down. If the swarm has outages, all clocks move 40 days forward or 3

@@ -211,6 +211,7 @@ static bool is_settled(struct world *w, uint32_t *ret_group) {
 
 void world_derived_settle(struct world *w) {
     uint32_t group = 0;
+    world_clock_correct_if_tied(w);
     set_ttl(w, true);
     if (!world_settles(w, is_settled, &group))
         world_fail(w, "liveness: group %u: expiry has not finished (backfill done: %d)", group,
