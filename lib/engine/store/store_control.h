@@ -188,9 +188,8 @@ TC_MUST_USE tc_err store_set_schema(struct store *s, const Tercet__Pb__SetSchema
 /* ---- draining */
 
 /* Transfer all leaderships to reachable replicas. Returns true when this node leads no group,
- * and each successor has either been heard from or has had one lease period to take over. A
- * leadership that the peers keep returning does not count. Repeat the call after later ticks until
- * it returns true or the caller times out. */
+ * and each successor has either been heard from or has had one lease period to take over. Repeat
+ * the call after later ticks until it returns true or the caller times out. */
 bool store_drain(struct store *s);
 
 #endif

@@ -11,7 +11,7 @@ void store__staleness_note(struct replica *r) {
     if (r->group.staleness.lag_index == 0 || r->data.applied.index < r->group.staleness.lag_index ||
         !has_leader || r->data.applied.ballot != r->status.ballot)
         return;
-    r->group.staleness.fresh_index = r->group.staleness.lag_index;
+    r->group.staleness.fresh_index = r->data.applied.index;
     r->group.staleness.fresh_ns = r->group.staleness.lag_ns;
     r->group.staleness.lag_index = 0;
 }

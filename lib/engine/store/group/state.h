@@ -63,7 +63,7 @@ struct replica_time {
 
 /* See staleness.h. */
 struct replica_staleness {
-    uint64_t fresh_index; /* committed at fresh_ns, and applied since */
+    uint64_t fresh_index; /* the log up to here holds everything committed at fresh_ns */
     uint64_t fresh_ns;
     uint64_t lag_index; /* committed at lag_ns but not yet applied; 0: none */
     uint64_t lag_ns;

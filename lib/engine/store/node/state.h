@@ -9,8 +9,6 @@
 
 struct replica_drain {
     uint64_t disk_stay_ns; /* earliest time for another leadership transfer caused by the disk */
-    uint64_t ballot;       /* of the latest leadership that store_drain has found */
-    uint32_t return_count; /* consecutive leaderships that began soon after the previous one */
 };
 
 /* See control.h. */
