@@ -4,28 +4,16 @@
 #include "engine/store/group/group.h"
 #include "engine/store/node/node.h"
 
-enum {
-    RETURN_COUNT_MAX = 2, /* each peer returns a leadership once if its disk is bad */
-};
-
 static uint64_t lease_ns(const struct replica *r) {
     return r->store->options.lease_ms * STORE_MS_NS;
 }
 
-/* Stores that shut down together would pass a leadership around until their time is up, and log
- * an entry each time. A leadership that keeps returning therefore stays for one lease period. It
- * does not delay the shutdown, because its group is about to lose its quorum. */
-static bool keeps_returning(struct replica *r) {
+/* Stores that shut down together would pass a leadership around as fast as they can elect, and log
+ * an entry each time. One that has come straight back therefore stays for half a lease period. */
+static bool has_just_returned(const struct replica *r) {
     const struct replica_group *g = &r->group;
-    if (r->status.role != PAXOS_LEADER)
-        return false;
-    if (r->drain.ballot != g->term_ballot) {
-        const bool returned = g->term_ended_ns != 0 && g->term_ns < g->term_ended_ns + lease_ns(r);
-        r->drain.ballot = g->term_ballot;
-        r->drain.return_count = returned ? r->drain.return_count + 1 : 0;
-    }
-    return r->drain.return_count > RETURN_COUNT_MAX &&
-           store__now_ns(r->store) < g->term_ns + lease_ns(r);
+    return g->term_ended_ns != 0 && g->term_ns < g->term_ended_ns + lease_ns(r) &&
+           store__now_ns(r->store) < g->term_ns + lease_ns(r) / 2;
 }
 
 /* Return true if the replica leads, or has just resigned and not yet heard its successor. The
@@ -41,9 +29,8 @@ bool store_drain(struct store *s) {
     bool needed = false;
     for (size_t i = 0; i < s->replica_count; i++) {
         store__group_flush(s->replicas[i]);
-        if (keeps_returning(s->replicas[i]))
-            continue;
-        (void)store__group_resign(s->replicas[i], /* leaves= */ false);
+        if (!has_just_returned(s->replicas[i]))
+            (void)store__group_resign(s->replicas[i], /* leaves= */ false);
         needed = needed || is_needed_by_group(s->replicas[i]);
     }
     return !needed;

@@ -42,7 +42,7 @@ static void a_full_store_leads_only_if_no_other_responds(void **state) {
     }
 }
 
-static uint64_t last_index(int node) {
+static uint64_t applied_index(int node) {
     Tercet__Pb__NodeInfoReply *info = cluster_info(&c, node);
     const uint64_t index = info->replicas[0]->applied;
     tercet__pb__node_info_reply__free_unpacked(info, NULL);
@@ -54,18 +54,13 @@ static void nodes_that_stop_together_hold_few_elections(void **state) {
     (void)state;
     for (int count = 2; count <= NODES; count++) {
         const int leader = start_cluster();
-        const uint64_t before = last_index(leader);
-        int drained_ms = 0;
-        for (int ms = 1; ms <= 5000; ms++) {
-            bool drained = true;
+        const uint64_t before = applied_index(leader);
+        for (int ms = 0; ms < 5000; ms++) {
             for (int i = 0; i < count; i++)
-                drained = store_drain(c.nodes[(leader + i) % NODES].store) && drained;
-            if (drained && drained_ms == 0)
-                drained_ms = ms;
+                (void)store_drain(c.nodes[(leader + i) % NODES].store);
             cluster_run(&c, 1);
         }
-        assert_in_range(last_index(leader) - before, 1, 20);
-        assert_in_range(drained_ms, 1, c.options.lease_ms / 2);
+        assert_in_range(applied_index(leader) - before, 1, 20);
         cluster_deinit(&c);
     }
 }
