@@ -19,12 +19,13 @@ enum {
     ELECTIONS_PER_GROUP_MAX = 3,
 };
 
-#define BUSY_NS        (30 * SUITE_S)
-#define WATCH_EVERY_NS (2 * SUITE_S)
-#define DISK_PROBE     "store: a leadership is given away because of the disk"
-#define LED_MAX_NS     (120 * SUITE_S)
-#define SLOWEST_MAX_MS UINT64_C(3500)
-#define THINK_NS       (100 * SUITE_MS)
+#define BUSY_NS         (30 * SUITE_S)
+#define WATCH_EVERY_NS  (2 * SUITE_S)
+#define DISK_PROBE      "store: a leadership is given away because of the disk"
+#define LED_MAX_NS      (120 * SUITE_S)
+#define SLOWEST_MAX_MS  UINT64_C(3500)
+#define SYNC_CPU_MAX_NS SUITE_MS
+#define THINK_NS        (100 * SUITE_MS)
 
 void suite_overload_swarm(struct suite *s) {
     s->swarm.storage_count = 3;
@@ -126,13 +127,16 @@ struct user {
 static struct user users[USED_TABLES];
 static bool stopping;
 
-/* Opening a store syncs the files of each checkpointed replica. That time depends on the seed's
- * disk and not on the elections, so it does not count. */
-static void record_latency(struct suite *s, const struct user *u) {
-    uint64_t from_ns = u->began_ns;
+static uint64_t stores_opened_ns(const struct suite *s) {
+    uint64_t opened_ns = 0;
     for (uint32_t i = 0; i < s->proc_count; i++)
-        from_ns = max_u64(from_ns, s->procs[i].opened_ns);
-    uint64_t ms = (s->now_ns - from_ns) / SUITE_MS;
+        opened_ns = max_u64(opened_ns, s->procs[i].opened_ns);
+    return opened_ns;
+}
+
+/* Opening the stores does not count, because it depends on the seed's disk. See check_opening. */
+static void record_latency(struct suite *s, const struct user *u) {
+    uint64_t ms = (s->now_ns - max_u64(u->began_ns, stores_opened_ns(s))) / SUITE_MS;
     if (ms >= 1000)
         suite_trace(s, "---- a request to table overload%u takes %lu ms", u->table,
                     (unsigned long)ms);
@@ -219,6 +223,14 @@ static void poll_leaders(struct suite *s, uint64_t from_ns) {
         s->overload_led_ms = (s->now_ns - from_ns) / SUITE_MS;
 }
 
+/* A store syncs the file and the directory of each checkpointed replica when it opens. */
+static void check_opening(struct suite *s, uint64_t from_ns) {
+    const uint64_t sync_ns = s->swarm.disk_sync_ns + SYNC_CPU_MAX_NS;
+    const uint64_t took_ns = stores_opened_ns(s) - from_ns;
+    if (took_ns > 2 * s->overload_groups * sync_ns)
+        suite_fail(s, "opening the stores took %lu ms", (unsigned long)(took_ns / SUITE_MS));
+}
+
 static void check_results(struct suite *s, uint64_t given) {
     if (s->overload_led_ms == 0)
         suite_fail(s, "some groups have no leader although the machines are idle again");
@@ -267,5 +279,6 @@ void suite_overload_run(struct suite *s) {
     stopping = true;
     set_slowness(s, 0);
     s->timeout_elections = count_elections() - before;
+    check_opening(s, from_ns);
     check_results(s, tc_probe_count(DISK_PROBE) - given);
 }
