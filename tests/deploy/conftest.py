@@ -5,7 +5,7 @@ import tempfile
 import pytest
 
 from datacenter import Datacenter
-from manual import GUIDE, A, B, C, Ledger, follow
+from manual import GUIDE, RESTART_RETRIES, A, B, C, Ledger, follow
 
 
 @pytest.fixture(scope="module")
@@ -24,6 +24,6 @@ def datacenter(request):
 def ledger(datacenter):
     datacenter.boot(A, B, C)
     follow(datacenter, GUIDE, "Install three machines")
-    ledger = Ledger(datacenter)
+    ledger = Ledger(datacenter, retries=RESTART_RETRIES)
     yield ledger
     ledger.stop()

@@ -18,6 +18,8 @@ GUIDE, CERTIFICATES = ROOT / "docs/operating/deployment.md", ROOT / "docs/runboo
 SCALING, UPGRADING = ROOT / "docs/operating/scaling.md", ROOT / "docs/operating/upgrading.md"
 ONE_MACHINE, SDKS = ROOT / "docs/operating/one-machine.md", ROOT / "docs/using/sdks.md"
 A, B, C, B2, SUCCESSOR = (f"10.0.0.{n}" for n in range(1, 6))
+# A client whose only router may restart retries as long as the manual recommends.
+RESTART_RETRIES = int(re.findall(r"AWS_MAX_ATTEMPTS=(\d+)", SDKS.read_text())[0]) - 1
 
 
 def blocks(page, heading, level=2):

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from commands import wait_for
 
-from manual import B2, CERTIFICATES, GUIDE, SCALING, SUCCESSOR, A, B, C, assert_healthy, follow, status
+from manual import B2, CERTIFICATES, GUIDE, RESTART_RETRIES, SCALING, SUCCESSOR, A, B, C, assert_healthy, follow, status
 
 FAILOVER_S = 30
 
@@ -93,6 +93,7 @@ def test_the_first_machine_is_lost(datacenter, ledger):
 
 def test_replace_the_first_machine(datacenter, ledger):
     datacenter.boot(SUCCESSOR)
+    ledger.use_router(C, retries=RESTART_RETRIES)
     follow(datacenter, SCALING, "Replace a lost machine")
     assert_every_role_runs_twice(datacenter)
     ledger.check_backup(SUCCESSOR)

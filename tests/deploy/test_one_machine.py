@@ -10,11 +10,9 @@ from botocore.exceptions import ClientError
 from commands import wait_for
 
 from datacenter import EDGE_HOST, EDGE_IP
-from manual import CERTIFICATES, GUIDE, ONE_MACHINE, SCALING, SDKS, UPGRADING, A, B, C, Ledger, blocks, execute, follow, status
+from manual import CERTIFICATES, GUIDE, ONE_MACHINE, RESTART_RETRIES, SCALING, UPGRADING, A, B, C, Ledger, blocks, execute, follow, status
 
 STORAGE_UNITS = ("tercet@storage", "tercet@storage-extra1", "tercet@storage-extra2")
-# In the steps that restart the only router, clients retry as long as the manual recommends.
-RETRIES = int(re.search(r"AWS_MAX_ATTEMPTS=(\d+)", SDKS.read_text())[1]) - 1
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +62,7 @@ def test_a_storage_node_is_down(datacenter, ledger, unit):
 
 
 def test_the_machine_loses_power(datacenter, ledger):
-    ledger.use_router(A, retries=RETRIES)
+    ledger.use_router(A, retries=RESTART_RETRIES)
     with ledger.paused():
         datacenter.machines[A].power_off()
         datacenter.boot(A)
@@ -102,7 +100,7 @@ def test_restore_from_the_copy(datacenter, ledger):
 def test_add_a_load_balancer_and_prometheus(datacenter, ledger):
     datacenter.boot(EDGE_IP)
     follow(datacenter, GUIDE, "Add a load balancer")
-    ledger.use_router(EDGE_HOST, retries=RETRIES)
+    ledger.use_router(EDGE_HOST, retries=RESTART_RETRIES)
     follow(datacenter, GUIDE, "Set up Prometheus")
     assert_prometheus_scrapes(datacenter, check(datacenter, ledger))
 

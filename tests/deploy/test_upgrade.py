@@ -7,7 +7,7 @@ import pytest
 from commands import wait_for
 
 from datacenter import S3_HOST, S3_KEY_ID, S3_SECRET
-from manual import CERTIFICATES, GUIDE, UPGRADING, A, B, C, Ledger, assert_healthy, blocks, execute, execute_with_printed, follow
+from manual import CERTIFICATES, GUIDE, RESTART_RETRIES, UPGRADING, A, B, C, Ledger, assert_healthy, blocks, execute, execute_with_printed, follow
 
 [UPGRADE], [ROLL_BACK], [FINALIZE] = (blocks(UPGRADING, heading) for heading in ("Install the new release", "Roll back", "Finalize the upgrade"))
 # That release's own commands leave its files unreadable, and give the daemons no S3 credentials.
@@ -30,7 +30,7 @@ def ledger(datacenter):
         assert datacenter.ssh(host, REPAIR).returncode == 0
     execute(datacenter, "".join(re.findall(r"^  ssh .* enable --now .*\n", printed, re.M)))
     wait_for("the old cluster serves", 60, lambda: datacenter.ssh(C, "tercet health 7203").returncode == 0)
-    ledger = Ledger(datacenter)
+    ledger = Ledger(datacenter, retries=RESTART_RETRIES)
     yield ledger
     ledger.stop()
 
