@@ -26,6 +26,11 @@ mapfile -t release_only < <(grep -v '^#' release_only.txt)
 own_steps=(test_{kubernetes_tokens,real_key_services}.py) # ./dev test tokens keys
 mapfile -t others < <(basename -a -- */test_*.py | grep -vxF "$(printf '%s\n' "${api[@]}" "${slow[@]}" "${release_only[@]}" "${own_steps[@]}")")
 [[ $* == --api ]] || ./node_modules.sh "$TERCET_JS" js
+# Only the files of release_only.txt run the AWS CLI.
+if (($# == 0)) || grep -qF "$(printf '%s\n' "${release_only[@]}")" <<<"$*"; then
+  aws=$(../../tools/test/aws_cli.sh)
+  export PATH=$aws:$PATH
+fi
 
 # A test file can be named without its subdirectory: test_items.py or test_items.py::test_name.
 run_pytest() {
