@@ -4,16 +4,20 @@
 #include "engine/store/group/group.h"
 #include "engine/store/node/node.h"
 
+#define RETURN_WITHIN_NS UINT64_C(1000000000)
+#define RETURN_STAY_NS   UINT64_C(500000000)
+
 static uint64_t lease_ns(const struct replica *r) {
     return r->store->options.lease_ms * STORE_MS_NS;
 }
 
 /* Stores that shut down together would pass a leadership around as fast as they can elect, and log
- * an entry each time. One that has come straight back therefore stays for half a lease period. */
+ * an entry each time. One that has come straight back therefore stays for a while. That time does
+ * not grow with the lease, because the time allowed for a shutdown does not. */
 static bool has_just_returned(const struct replica *r) {
     const struct replica_group *g = &r->group;
-    return g->term_ended_ns != 0 && g->term_ns < g->term_ended_ns + lease_ns(r) &&
-           store__now_ns(r->store) < g->term_ns + lease_ns(r) / 2;
+    return g->term_ended_ns != 0 && g->term_ns < g->term_ended_ns + RETURN_WITHIN_NS &&
+           store__now_ns(r->store) < g->term_ns + RETURN_STAY_NS;
 }
 
 /* Return true if the replica leads, or has just resigned and not yet heard its successor. The

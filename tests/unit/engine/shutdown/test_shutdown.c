@@ -5,8 +5,9 @@
 
 static struct cluster c;
 
-static int start_cluster(void) {
+static int start_cluster_with_lease(uint64_t lease_ms) {
     struct store_options o = store_options_default();
+    o.lease_ms = lease_ms;
     o.segment_bytes = 4u << 20;
     o.wal_max_bytes = 64u << 20;
     o.archive_required = false;
@@ -16,6 +17,10 @@ static int start_cluster(void) {
     cluster_put(&c, 0, "value");
     cluster_run(&c, 5000);
     return cluster_wait_leader(&c);
+}
+
+static int start_cluster(void) {
+    return start_cluster_with_lease(store_options_default().lease_ms);
 }
 
 static uint64_t shut_down(int node) {
@@ -65,6 +70,29 @@ static void nodes_that_stop_together_hold_few_elections(void **state) {
     }
 }
 
+static void drain(int node) {
+    for (int ms = 0; !store_drain(c.nodes[node].store); ms++) {
+        assert_true(ms < 1000);
+        cluster_run(&c, 1);
+    }
+}
+
+/* The time that a shutdown may take does not grow with the lease. */
+static void a_leadership_that_returns_is_transferred_again_within_a_second(void **state) {
+    (void)state;
+    for (uint64_t lease_ms = 1000; lease_ms <= 9000; lease_ms *= 3) {
+        const int stopping = start_cluster_with_lease(lease_ms), peer = (stopping + 1) % NODES;
+        c.nodes[NODES - stopping - peer].cut = true;
+        drain(stopping);
+        assert_int_equal(cluster_wait_leader(&c), peer);
+        drain(peer);
+        assert_int_equal(cluster_wait_leader(&c), stopping);
+        drain(stopping);
+        assert_int_equal(cluster_wait_leader(&c), peer);
+        cluster_deinit(&c);
+    }
+}
+
 static void write_much(void) {
     static char value[20000];
     memset(value, 'x', sizeof value - 1);
@@ -92,6 +120,7 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_full_store_leads_only_if_no_other_responds),
         cmocka_unit_test(nodes_that_stop_together_hold_few_elections),
+        cmocka_unit_test(a_leadership_that_returns_is_transferred_again_within_a_second),
         cmocka_unit_test(one_checkpoint_saves_the_replay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
