@@ -18,6 +18,7 @@ def assert_every_role_runs_twice(datacenter):
 
 
 def test_install(datacenter, ledger):
+    ledger.use_router(C)  # Only the steps that restart this router may use the long retries.
     follow(datacenter, GUIDE, "Check the health")
     assert_every_role_runs_twice(datacenter)
     assert datacenter.ssh(A, "tercet health").stdout == "ready\n"
@@ -101,6 +102,7 @@ def test_replace_the_first_machine(datacenter, ledger):
 
 
 def test_remove_a_machine(datacenter, ledger):
+    ledger.use_router(C)
     follow(datacenter, SCALING, "Remove a machine")
     assert "storage-b2" not in [d["node"] for d in assert_healthy(datacenter)["daemons"]]
     ledger.check()
@@ -108,6 +110,7 @@ def test_remove_a_machine(datacenter, ledger):
 
 @pytest.mark.parametrize("heading", ["Renew the machines' certificates", "Rotate the certificate authority"])
 def test_certificates(datacenter, ledger, heading):
+    ledger.use_router(C, retries=RESTART_RETRIES)
     before = datacenter.ssh(B, "cat /etc/tercet/node.crt").stdout
     follow(datacenter, CERTIFICATES, heading)
     assert datacenter.ssh(B, "cat /etc/tercet/node.crt").stdout != before
