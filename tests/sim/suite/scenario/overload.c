@@ -229,6 +229,9 @@ static void check_opening(struct suite *s, uint64_t from_ns) {
     const uint64_t took_ns = stores_opened_ns(s) - from_ns;
     if (took_ns > 2 * s->overload_groups * sync_ns)
         suite_fail(s, "opening the stores took %lu ms", (unsigned long)(took_ns / SUITE_MS));
+    for (uint32_t i = 0; i < s->proc_count; i++)
+        if (s->procs[i].opened_ns != 0 && s->procs[i].opened_ns < from_ns)
+            suite_fail(s, "process %u has not opened its store again", i);
 }
 
 static void check_results(struct suite *s, uint64_t given) {
