@@ -17,8 +17,13 @@ def assert_every_role_runs_twice(datacenter):
     assert set(roles) == packaged - {"replicator"} and all(roles.count(role) >= 2 for role in roles)
 
 
+@pytest.fixture(autouse=True)
+def ordinary_retries(ledger):
+    """Only a step that restarts the client's router may use the long retries, and it asks for them."""
+    ledger.use_router(C)
+
+
 def test_install(datacenter, ledger):
-    ledger.use_router(C)  # Only the steps that restart this router may use the long retries.
     follow(datacenter, GUIDE, "Check the health")
     assert_every_role_runs_twice(datacenter)
     assert datacenter.ssh(A, "tercet health").stdout == "ready\n"
@@ -102,7 +107,6 @@ def test_replace_the_first_machine(datacenter, ledger):
 
 
 def test_remove_a_machine(datacenter, ledger):
-    ledger.use_router(C)
     follow(datacenter, SCALING, "Remove a machine")
     assert "storage-b2" not in [d["node"] for d in assert_healthy(datacenter)["daemons"]]
     ledger.check()
