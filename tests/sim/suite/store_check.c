@@ -53,6 +53,7 @@ tc_err __wrap_store_open(const struct store_env *env, const char *dir,
         o.wal_cache_bytes = 0;
     }
     const tc_err err = __real_store_open(env, dir, &o, diag, ret_store);
-    suite_proc_self()->opened_ns = suite_current->now_ns;
+    if (err == TC_OK)
+        suite_proc_self()->opened_ns = suite_current->now_ns;
     return err;
 }
