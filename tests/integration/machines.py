@@ -259,7 +259,8 @@ def roles():
 
     canary = a.client(re.search(r"canary-credentials = (\S+):(\S+)", (DEPLOY / A / "tercet.conf").read_text()).groups())
     key = {"pk": {"S": "1"}}
-    wait_for("the cluster is healthy, with its canaries", 60, lambda: a.tercet("status").returncode == 0)
+    is_healthy = waiting.poll(60, lambda: a.tercet("status").returncode == 0)
+    assert is_healthy, f"the cluster with its canaries was not healthy within 60 s. Its status is now:\n{a.tercet('status').stdout}"
     a.client(root_credentials()).get_waiter("table_exists").wait(TableName="tercet-canary-a", WaiterConfig={"Delay": 1, "MaxAttempts": 60})
     canary.get_item(TableName="tercet-canary-a", Key=key)
     for forbidden in (lambda: canary.get_item(TableName="things", Key=key), lambda: canary.put_item(TableName="things", Item=key),
