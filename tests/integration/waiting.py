@@ -6,6 +6,9 @@ Call time.sleep directly only to pace a load loop.
 import math
 import time
 
+# Writes are dated by the cluster's time, which can be behind a test's clock by the round trip of a heartbeat.
+CLUSTER_TIME_LAG_S = 0.3
+
 
 def poll(seconds, check, interval=0.1):
     """Call check() until it returns a true value or the time is up. Return its last value."""
@@ -38,7 +41,7 @@ def wait_until(timestamp):
     time.sleep(max(0, timestamp - time.time()))
 
 
-def wait_past_next_second(margin=0.3):
+def wait_past_next_second(margin=CLUSTER_TIME_LAG_S):
     """Return a whole second, as a Unix time, that is at least `margin` after this call and at least `margin` before its return."""
     second = math.ceil(time.time() + margin)
     wait_until(second + margin)

@@ -14,7 +14,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 from conftest import BIN, Cluster, make_table, start, wait_for
 from s3.faults import Plan
 from s3.mock_s3 import KEY_ID, SECRET, MockS3
-from waiting import let_time_pass, wait_for_restore_point
+from waiting import CLUSTER_TIME_LAG_S, let_time_pass, wait_for_restore_point
 from workload import Crew
 
 STORAGE = ("storage-a", "storage-b", "storage-c")
@@ -145,7 +145,8 @@ def check_loss(kept, written, until):
     """Check that every write acknowledged by `until` was kept, and none that was sent later. Return the lost keys."""
     lost = set(written) - kept
     assert kept and all(written[k][1] > until for k in lost), f"a write before the restore point was lost: {min(written[k][1] for k in lost) - until} ms"
-    assert all(written[k][0] <= until + 1 for k in kept & set(written)), "a write after the restore point was kept"
+    late_ms = max((written[k][0] - until for k in kept & set(written)), default=0)
+    assert late_ms <= CLUSTER_TIME_LAG_S * 1000, "a write after the restore point was kept"
     return lost
 
 

@@ -12,7 +12,7 @@ import pytest
 from botocore.exceptions import BotoCoreError, ClientError
 
 from conftest import BIN, make_table, start, unarchived, wait_for
-from waiting import let_time_pass
+from waiting import CLUSTER_TIME_LAG_S, let_time_pass
 from workload import Crew
 
 TABLE = "ledger"
@@ -95,7 +95,8 @@ def check_loss(cluster, plan, written):
     print(f"{len(written)} acknowledged, {len(lost)} lost, {sum(g['from_archive'] for g in plan['groups'])} entries from the archive")
     assert kept
     assert all(written[k][1] >= min(complete) for k in lost), "a write that the plan reported as kept was lost"
-    assert all(written[k][0] <= max(complete) + 1 for k in kept & set(written)), "a write that the plan reported as lost was kept"
+    late_ms = max(written[k][0] for k in kept & set(written)) - max(complete)
+    assert late_ms <= CLUSTER_TIME_LAG_S * 1000, "a write that the plan reported as lost was kept"
     return kept, lost
 
 

@@ -114,6 +114,25 @@ static void the_last_replica_recovers_on_request(void **state) {
     assert_string_equal(cluster_get(c, 7), "after");
 }
 
+/* A write is dated by the cluster time, which is behind the clocks by the 1 ms that the
+ * acknowledgment of a heartbeat takes here. */
+static void the_group_is_complete_until_its_last_write(void **state) {
+    struct cluster *c = *state;
+    Tercet__Pb__RecoverReply *reply;
+    uint32_t lost[2];
+    cluster_run(c, 1000);
+    cluster_put(c, 0, "earlier");
+    cluster_run(c, 10);
+    const int keep = (cluster_leader(c) + 1) % NODES;
+    const uint64_t sent_ms = store__own_wall_ns(c->nodes[keep].store) / STORE_MS_NS;
+    cluster_put(c, 1, "last");
+    lose_others(c, keep, lost);
+    cluster_run(c, 3000);
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
+    assert_int_equal(reply->complete_ms, sent_ms - 1);
+    tercet__pb__recover_reply__free_unpacked(reply, NULL);
+}
+
 /* Lose the other replicas when the last one has installed a snapshot but has not yet received the
  * log that the snapshot covers. */
 static int lose_quorum_after_snapshot(struct cluster *c, uint32_t lost[2], bool has_archive) {
@@ -458,6 +477,8 @@ int lost_quorum_tests(void);
 int lost_quorum_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_last_replica_recovers_on_request, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_group_is_complete_until_its_last_write, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_is_recovered, setup, teardown),
         cmocka_unit_test_setup_teardown(recovery_is_rejected_if_the_archive_would_have_a_gap, setup,
                                         teardown),
