@@ -7,7 +7,7 @@ import pytest
 import wire
 from conftest import make_table, start, wait_for
 
-TABLE, LIMIT = "unread", 64 << 20
+TABLE, NEIGHBOR, LIMIT = "unread", "neighbor", 64 << 20
 KEYS = [{"pk": {"S": str(i)}} for i in range(25)]
 VALUE = {"S": "x" * 400_000}
 BATCH = {"RequestItems": {TABLE: {"Keys": KEYS, "ConsistentRead": True}}}
@@ -18,6 +18,7 @@ def limited(request):
     for cluster in start(request, env={"TERCET_RESPONSE_MEMORY_BYTES": str(LIMIT)}):
         db = cluster.client()
         make_table(db, TABLE)
+        make_table(db, NEIGHBOR)
         for key in KEYS:
             db.put_item(TableName=TABLE, Item={**key, "v": VALUE})
         yield cluster
@@ -46,12 +47,13 @@ def test_pipelined_batches_wait_for_the_client(limited):
 
 
 def test_many_clients_share_one_limit(limited):
+    """The batches can overload a storage node, which then throttles their table but not its neighbor."""
     db = limited.client(retries={"max_attempts": 0})
     with contextlib.ExitStack() as stack:
         def slow_clients_are_closed():
             for _ in range(4):
                 send_without_reading(stack, limited, wire.call("BatchGetItem", BATCH, close=False))
-            assert db.get_item(TableName=TABLE, Key={"pk": {"S": "absent"}}).keys() == {"ResponseMetadata"}
+            assert db.get_item(TableName=NEIGHBOR, Key={"pk": {"S": "absent"}}).keys() == {"ResponseMetadata"}
             assert metric(limited, "response_memory_bytes") <= LIMIT + 1_000_000  # a reservation is counted before it is refused
             return metric(limited, "slow_clients_closed_total") and metric(limited, "response_memory_rejections_total")
         wait_for("the router closes a client that does not read", 60, slow_clients_are_closed)
@@ -61,7 +63,7 @@ def test_many_clients_share_one_limit(limited):
         def batch_is_complete():
             nonlocal left
             answer = wire.exchange(limited.port, wire.call("BatchGetItem", {"RequestItems": left}))
-            assert answer.status in (200, 503)
+            assert answer.status in (200, 503) or answer.json["__type"].endswith("#ThrottlingException")
             if answer.status == 200:
                 items.extend(answer.json["Responses"][TABLE])
                 left = answer.json["UnprocessedKeys"]
