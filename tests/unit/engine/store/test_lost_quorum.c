@@ -88,13 +88,17 @@ static void the_last_replica_recovers_on_request(void **state) {
     uint32_t one = replica_id_at(c, (keep + 1) % NODES);
     assert_int_equal(send_recover(c, keep, &one, 1, &reply),
                      TC_EEXISTS); /* the group still has a quorum */
+    const uint64_t sent_ms = store__own_wall_ns(c->nodes[keep].store) / STORE_MS_NS;
+    cluster_put(c, 20, "last");
     lose_others(c, keep, lost);
     assert_int_equal(request_recovery(c, keep, lost, 2),
                      TERCET__PB__RECOVER_STATE__RECOVER_WAITING);
     cluster_run(c, 3000);
     assert_int_equal(cluster_leader(c), -1);
     assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK); /* a query changes nothing */
-    assert_true(reply->last >= 21 && reply->complete_ms > 0);
+    assert_true(reply->last >= 22);
+    /* The cluster time is behind by the 1 ms that the acknowledgment of a heartbeat takes here. */
+    assert_int_equal(reply->complete_ms, sent_ms - 1);
     assert_int_equal(reply->archive, TERCET__PB__ARCHIVE_KNOWN__ARCHIVE_NONE);
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     for (int i = 0;
@@ -112,25 +116,6 @@ static void the_last_replica_recovers_on_request(void **state) {
     assert_int_equal(replica_id_at(c, (keep + 1) % NODES), 0);
     assert_int_equal(cluster_leader(c), keep);
     assert_string_equal(cluster_get(c, 7), "after");
-}
-
-/* A write is dated by the cluster time, which is behind the clocks by the 1 ms that the
- * acknowledgment of a heartbeat takes here. */
-static void the_group_is_complete_until_its_last_write(void **state) {
-    struct cluster *c = *state;
-    Tercet__Pb__RecoverReply *reply;
-    uint32_t lost[2];
-    cluster_run(c, 1000);
-    cluster_put(c, 0, "earlier");
-    cluster_run(c, 10);
-    const int keep = (cluster_leader(c) + 1) % NODES;
-    const uint64_t sent_ms = store__own_wall_ns(c->nodes[keep].store) / STORE_MS_NS;
-    cluster_put(c, 1, "last");
-    lose_others(c, keep, lost);
-    cluster_run(c, 3000);
-    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
-    assert_int_equal(reply->complete_ms, sent_ms - 1);
-    tercet__pb__recover_reply__free_unpacked(reply, NULL);
 }
 
 /* Lose the other replicas when the last one has installed a snapshot but has not yet received the
@@ -477,8 +462,6 @@ int lost_quorum_tests(void);
 int lost_quorum_tests(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_last_replica_recovers_on_request, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_group_is_complete_until_its_last_write, setup,
-                                        teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_without_its_log_is_recovered, setup, teardown),
         cmocka_unit_test_setup_teardown(recovery_is_rejected_if_the_archive_would_have_a_gap, setup,
                                         teardown),
