@@ -173,6 +173,13 @@ static uint64_t count_items(struct reference *r) {
     return totals.item_count;
 }
 
+static uint64_t count_items_at(struct world *w, uint64_t at_ms) {
+    struct reference *r = rebuild(w, at_ms);
+    const uint64_t count = count_items(r);
+    reference_free(r);
+    return count;
+}
+
 static void check_rewind(uint32_t format_level) {
     struct world w;
     struct tc_buf object = {0}, why = {0};
@@ -183,6 +190,10 @@ static void check_rewind(uint32_t format_level) {
     archive(&w, 1, WRITES / 2);
     archive(&w, WRITES / 2 + 1, WRITES / 2);
     assert_int_equal(intake_counters(w.intake)->bundles, format_level == 2);
+    for (uint64_t n = 2; n <= WRITES; n++) { /* write n is dated n seconds */
+        assert_int_equal(count_items_at(&w, n * 1000 - 1), n - 1);
+        assert_int_equal(count_items_at(&w, n * 1000), n);
+    }
     struct reference *r = rebuild(&w, 7500);
     assert_int_equal(count_items(r), 7);
     const struct restore_timeline line = {.partition = &p, .table = "t", .at_ms = 7500};
@@ -210,17 +221,13 @@ static void check_rewind(uint32_t format_level) {
     r = rebuild(&w, 7500);
     assert_int_equal(reference_mark(r).chain, made.chain);
     reference_free(r);
-    r = rebuild(&w, 6500); /* in the segment that was cut off */
-    assert_int_equal(count_items(r), 6);
-    reference_free(r);
+    assert_int_equal(count_items_at(&w, 6500), 6); /* in the segment that was cut off */
 
     /* The restored cluster continues to write. */
     w.last = made;
     w.generation = 2;
     archive(&w, 20, 3);
-    r = rebuild(&w, UINT64_MAX);
-    assert_int_equal(count_items(r), 10);
-    reference_free(r);
+    assert_int_equal(count_items_at(&w, UINT64_MAX), 10);
     tc_buf_deinit(&object);
     tc_buf_deinit(&why);
     world_deinit(&w);

@@ -89,6 +89,10 @@ static void the_last_replica_recovers_on_request(void **state) {
     assert_int_equal(send_recover(c, keep, &one, 1, &reply),
                      TC_EEXISTS); /* the group still has a quorum */
     const uint64_t sent_ms = store__own_wall_ns(c->nodes[keep].store) / STORE_MS_NS;
+    assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
+    /* A quiet group is complete until the last heartbeat, long after its last write. */
+    assert_in_range(reply->complete_ms, sent_ms - 500, sent_ms);
+    tercet__pb__recover_reply__free_unpacked(reply, NULL);
     cluster_put(c, 20, "last");
     lose_others(c, keep, lost);
     assert_int_equal(request_recovery(c, keep, lost, 2),
