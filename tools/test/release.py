@@ -2,6 +2,7 @@
 """./dev test --release: run every check that CI leaves out, and print one table.
 
 A second run with the same files repeats only the steps that have not passed, with the same seeds.
+A step can record its own progress in the directory that TERCET_TEST_PROGRESS names.
 The exit status is 0 only if every step has passed. A step that skips anything has not passed.
 """
 import argparse
@@ -9,6 +10,7 @@ import ast
 import dataclasses
 import hashlib
 import json
+import os
 import pathlib
 import random
 import re
@@ -82,8 +84,9 @@ def load_result(directory: pathlib.Path, name: str) -> Result:
 
 def run_step(command: str, log: pathlib.Path) -> Result:
     started = time.monotonic()
+    env = os.environ | {"TERCET_TEST_PROGRESS": str(log.with_suffix(".progress"))}
     with log.open("w") as output:
-        code = subprocess.call(command, shell=True, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
+        code = subprocess.call(command, shell=True, cwd=ROOT, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
     seconds = time.monotonic() - started
     if code != 0:
         return Result("FAILED", seconds, f"see {log.name}")
@@ -103,8 +106,9 @@ def run_steps(steps: dict[str, str], directory: pathlib.Path, is_unchanged: Call
         result = run_step(command, log)
         if not is_unchanged():
             sys.exit("the files have changed, so this step does not count. Run the check in a clone of its own.")
-        if result.status == "passed" and failed_log.exists():
-            result.detail = f"failed earlier; see {failed_log.name}"
+        failures = [*directory.glob(failed_log.name), *sorted(directory.glob(f"{name}.progress/*.failed"))]
+        if result.status == "passed" and failures:
+            result.detail = f"failed earlier; see {', '.join(str(path.relative_to(directory)) for path in failures)}"
         (directory / f"{name}.json").write_text(json.dumps(dataclasses.asdict(result)))
         print(result.status, flush=True)
 

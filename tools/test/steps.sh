@@ -214,11 +214,13 @@ step_integration() {
 
 # Many tests kill and restart daemons, and would not notice one that a sanitizer has stopped. Some preload a library.
 # GCC's UBSan ignores log_path beside ASan, so it aborts, and ASan reports that like a failed assertion.
+# A resumed step does not repeat the test that caused a report, so it must still find that report.
 step_integration_asan() {
   packages tests/integration/packages.txt tests/integration/client_packages.txt tests/chaos/packages.txt
   build dev
-  local reports code=0
-  reports=$(mktemp -d "$root/build/dev/reports.XXXX")
+  local reports=${TERCET_TEST_PROGRESS:+$TERCET_TEST_PROGRESS/reports} code=0
+  [[ $reports ]] || reports=$(mktemp -d "$root/build/dev/reports.XXXX")
+  mkdir -p "$reports"
   ASAN_OPTIONS=verify_asan_link_order=0:handle_abort=1:log_path=$reports/asan UBSAN_OPTIONS=abort_on_error=1:log_path=$reports/ubsan \
     TERCET_TEST_JOBS=${TERCET_TEST_JOBS:-1} TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/dev || code=$?
   rmdir "$reports" 2>/dev/null || { head -v -n 30 "$reports"/*; return 1; }

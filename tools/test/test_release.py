@@ -27,6 +27,22 @@ class ReleaseCheck(unittest.TestCase):
         self.assertIn("failed earlier", release.load_result(self.directory, "first").detail)
         self.assertEqual((self.directory / "first.failed.log").read_text(), "cause\n")
 
+    def test_a_resumed_step_repeats_only_the_files_that_failed_or_skipped_a_test(self):
+        def step(failure, skip):
+            script = f"echo $0 >>{self.directory}/ran; case $0 in failing) {failure};; skipping) {skip};; esac; echo $0: done"
+            return f"echo passing failing skipping | xargs -n 1 tools/test/resume.sh sh -c '{script}'"
+        self.assertFalse(self.check(step=step("echo cause; exit 1", "echo SKIPPED one test")))
+        self.assertTrue(self.check(step=step("true", "true")))
+        self.assertEqual((self.directory / "ran").read_text().split(), ["passing", "failing", "skipping", "failing", "skipping"])
+        self.assertEqual((self.directory / "step.log").read_text(), "passing: done\nfailing: done\nskipping: done\n")
+        self.assertIn("cause", (self.directory / "step.failed.log").read_text())
+
+    def test_a_failed_file_of_an_interrupted_step_is_remembered(self):
+        release.run_step("tools/test/resume.sh sh -c 'echo cause; false' file", self.directory / "step.log")
+        self.assertTrue(self.check(step="tools/test/resume.sh true file"))
+        self.assertIn("failed earlier", release.load_result(self.directory, "step").detail)
+        self.assertEqual((self.directory / "step.progress/file.failed").read_text(), "cause\n")
+
     def test_a_step_during_which_the_files_changed_does_not_count(self):
         self.assertRaises(SystemExit, release.run_steps, {"step": "true"}, self.directory, lambda: False)
         self.assertEqual(release.load_result(self.directory, "step").status, "not run")
