@@ -6,7 +6,6 @@
 #   TERCET_SCALE=N       the number of packages that the survival tests load (default 1500; 0 loads all)
 #   TERCET_TEST_JOBS=N   the number of files that run concurrently, from 1 to 8 (default 3)
 #   TERCET_TEST_ZONE_DOWN=1   for the files of --api: kill every daemon of zone c as soon as a cluster has started
-#   TERCET_TEST_PROGRESS=DIR  record the result of each file in this absolute directory, and do not repeat the files that have passed
 set -euo pipefail
 cd "$(dirname "$0")"
 build=$(realpath "../../${1:?usage: run.sh BUILD_DIR}" 2>/dev/null || realpath "$1")
@@ -67,4 +66,4 @@ run_file() {
 export build jobs
 export -f run_file run_pytest
 # Tests spend much of their time waiting, so several files run concurrently, each in its own range of ports.
-printf '%s\n' "${files[@]}" | xargs -n 1 -P "$jobs" --process-slot-var=SLOT ../../tools/test/resume.sh bash -c 'run_file "$1"' _
+printf '%s\n' "${files[@]}" | xargs -n 1 -P "$jobs" --process-slot-var=SLOT ../../tools/test/resume.py bash -c 'run_file "$1"' _

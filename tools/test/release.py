@@ -2,7 +2,7 @@
 """./dev test --release: run every check that CI leaves out, and print one table.
 
 A second run with the same files repeats only the steps that have not passed, with the same seeds.
-A step can record its own progress in the directory that TERCET_TEST_PROGRESS names.
+Steps that use resume.py also keep the result of each test file.
 The exit status is 0 only if every step has passed. A step that skips anything has not passed.
 """
 import argparse

@@ -223,7 +223,11 @@ step_integration_asan() {
   mkdir -p "$reports"
   ASAN_OPTIONS=verify_asan_link_order=0:handle_abort=1:log_path=$reports/asan UBSAN_OPTIONS=abort_on_error=1:log_path=$reports/ubsan \
     TERCET_TEST_JOBS=${TERCET_TEST_JOBS:-1} TERCET_MIGRATE_RELEASED=1 tests/integration/run.sh build/dev || code=$?
-  rmdir "$reports" 2>/dev/null || { head -v -n 30 "$reports"/*; return 1; }
+  rmdir "$reports" 2>/dev/null || {
+    head -v -n 30 "$reports"/*
+    [[ ! ${TERCET_TEST_PROGRESS:-} ]] || echo "These reports can be from an earlier run. To start again, remove $TERCET_TEST_PROGRESS."
+    return 1
+  }
   return "$code"
 }
 

@@ -6,6 +6,7 @@ import unittest
 
 import named_scenarios
 import release
+import resume
 
 
 class ReleaseCheck(unittest.TestCase):
@@ -30,18 +31,23 @@ class ReleaseCheck(unittest.TestCase):
     def test_a_resumed_step_repeats_only_the_files_that_failed_or_skipped_a_test(self):
         def step(failure, skip):
             script = f"echo $0 >>{self.directory}/ran; case $0 in failing) {failure};; skipping) {skip};; esac; echo $0: done"
-            return f"echo passing failing skipping | xargs -n 1 tools/test/resume.sh sh -c '{script}'"
+            return f"echo passing failing skipping | xargs -n 1 tools/test/resume.py sh -c '{script}'"
         self.assertFalse(self.check(step=step("echo cause; exit 1", "echo SKIPPED one test")))
         self.assertTrue(self.check(step=step("true", "true")))
         self.assertEqual((self.directory / "ran").read_text().split(), ["passing", "failing", "skipping", "failing", "skipping"])
-        self.assertEqual((self.directory / "step.log").read_text(), "passing: done\nfailing: done\nskipping: done\n")
+        self.assertEqual((self.directory / "step.log").read_text(), "(earlier run) passing: done\nfailing: done\nskipping: done\n")
         self.assertIn("cause", (self.directory / "step.failed.log").read_text())
 
     def test_a_failed_file_of_an_interrupted_step_is_remembered(self):
-        release.run_step("tools/test/resume.sh sh -c 'echo cause; false' file", self.directory / "step.log")
-        self.assertTrue(self.check(step="tools/test/resume.sh true file"))
+        release.run_step("tools/test/resume.py sh -c 'echo cause; false' file", self.directory / "step.log")
+        self.assertTrue(self.check(step="tools/test/resume.py true file"))
         self.assertIn("failed earlier", release.load_result(self.directory, "step").detail)
         self.assertEqual((self.directory / "step.progress/file.failed").read_text(), "cause\n")
+
+    def test_a_file_that_passed_with_other_sources_is_repeated(self):
+        for before, after in (("original", "edited"), ("edited", "edited"), ("edited", "original")):
+            resume.run_file(["true", "file"], self.directory, iter((before, after)).__next__)
+            self.assertEqual(resume.run_file(["false", "file"], self.directory, lambda: "original"), (1, ""))
 
     def test_a_step_during_which_the_files_changed_does_not_count(self):
         self.assertRaises(SystemExit, release.run_steps, {"step": "true"}, self.directory, lambda: False)

@@ -142,7 +142,10 @@ def lose_everything(cluster):
 
 
 def check_loss(kept, written, until):
-    """Check that every write acknowledged by `until` was kept, and none sent over CLUSTER_TIME_LAG_S later. Return the lost keys."""
+    """Check that every write acknowledged by `until` was kept, and none that was sent more than CLUSTER_TIME_LAG_S after it.
+
+    Return the lost keys.
+    """
     lost = set(written) - kept
     assert kept and all(written[k][1] > until for k in lost), f"a write before the restore point was lost: {min(written[k][1] for k in lost) - until} ms"
     late_ms = max((written[k][0] - until for k in kept & set(written)), default=0)

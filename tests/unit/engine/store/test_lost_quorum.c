@@ -90,7 +90,7 @@ static void the_last_replica_recovers_on_request(void **state) {
                      TC_EEXISTS); /* the group still has a quorum */
     const uint64_t sent_ms = store__own_wall_ns(c->nodes[keep].store) / STORE_MS_NS;
     assert_int_equal(send_recover(c, keep, NULL, 0, &reply), TC_OK);
-    /* A quiet group is complete until the last heartbeat, long after its last write. */
+    /* A quiet group's data is complete up to the last heartbeat, long after its last write. */
     assert_in_range(reply->complete_ms, sent_ms - 500, sent_ms);
     tercet__pb__recover_reply__free_unpacked(reply, NULL);
     cluster_put(c, 20, "last");
