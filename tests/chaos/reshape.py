@@ -4,6 +4,7 @@ import time
 
 import measure
 import schedule
+from cluster import OPTIONS
 from faults import orders
 from load import bank
 from scenario import Scenario
@@ -14,6 +15,10 @@ class Reshape(Scenario):
     With --faults one of these begins beside every other order, and orders are not waited for."""
     RATE, SLOTS, WIDE, COUNT, TELLERS = 480.0, 6, True, 20, 32
     LEAVES_MAX, MERGE_CHANCE, REST_S, CLOSED_S = 4, 0.5, 0.3, 240
+
+    def prepare(self, cluster):
+        """On a slow machine, repeated transactional reads would make a merged group hot, and autoadmin would split it."""
+        OPTIONS["storage"] += ["--partition-read-units", "30000"]
 
     def run(self, runner):
         self.seen, self.logs, self.open, self.whole = {}, [], [], False
