@@ -78,6 +78,10 @@ bool rpc__target_ok(const char *target) {
     return colon[1] >= '0' && colon[1] <= '9' && *end == '\0' && port <= 65535;
 }
 
+bool rpc__target_has_name(const char *target) {
+    return !is_ipv4(target) && target[0] != '[';
+}
+
 /* Add an explicit scheme, so that gRPC does not guess the resolver. */
 static void format_target(const char *target, char *to, size_t to_bytes) {
     snprintf(to, to_bytes, "%s%s", is_ipv4(target) ? "ipv4:" : "dns:///", target);

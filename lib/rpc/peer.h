@@ -1,7 +1,8 @@
 /* A peer: a long-lived client stream to one target, which reconnects automatically.
  *
  *   CONNECTING -> UP          when the server's Hello has been validated
- *   UP -> BACKOFF             when the stream is lost, or nothing arrives for silence_ms
+ *   UP -> BACKOFF             when the stream is lost, nothing arrives for silence_ms, or the
+ *                             target's name turns out to have a different address
  *   BACKOFF -> CONNECTING     after 50, 200 and then 500 ms
  *
  * In CONNECTING and UP, requests and one-way frames are queued and sent in order. In BACKOFF they

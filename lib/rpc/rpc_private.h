@@ -55,6 +55,7 @@ struct rpc__timers {
     uint64_t wake_ns; /* when the timer thread next wakes */
     bool stop;
     pthread_t thread;
+    const char *thread_name;
 };
 
 /* File metadata, used to detect that a file has changed without reading it. */
@@ -125,8 +126,9 @@ struct rpc {
     bool any_cluster;
     uint32_t connect_wait_ms;
     struct rpc__timers timers;
-    struct rpc_stats stats; /* relaxed atomics */
-    pthread_mutex_t lock;   /* guards the lists below */
+    struct rpc__timers lookups; /* timers that look up a name, and may block each other */
+    struct rpc_stats stats;     /* relaxed atomics */
+    pthread_mutex_t lock;       /* guards the lists below */
     pthread_cond_t changed;
     struct tc_list servers, peers, unary_calls;
     struct tc_list unary_targets; /* the least recently used first */
@@ -146,7 +148,7 @@ grpc_slice rpc__slice_static(const char *text);
 void rpc__slice_text(grpc_slice s, char *to, size_t to_bytes);
 
 /* timer.c */
-void rpc__timers_start(struct rpc__timers *ts);
+void rpc__timers_start(struct rpc__timers *ts, const char *thread_name);
 void rpc__timers_stop(struct rpc__timers *ts); /* waits until all timers have ended */
 void rpc__timer_add(struct rpc__timers *ts, struct rpc__timer *t, uint64_t due_ns);
 /* Move the timer to due_ns if that is earlier than its current time. */
@@ -204,6 +206,8 @@ enum {
 };
 /* Return true if target is HOST:PORT with a port up to 65535. */
 bool rpc__target_ok(const char *target);
+/* Return true if the HOST of a valid target is not an IP address. */
+bool rpc__target_has_name(const char *target);
 /* Create a channel that has its own connection. */
 grpc_channel *rpc__channel_new(struct rpc *rpc, const char *target);
 /* The same for another region. Returns NULL if the region is not trusted. */

@@ -64,7 +64,7 @@ static void sleep_until(struct rpc__timers *ts, uint64_t due_ns, uint64_t now_ns
 
 static void *timer_main(void *arg) {
     struct rpc__timers *ts = arg;
-    pthread_setname_np(pthread_self(), "rpc-timer");
+    pthread_setname_np(pthread_self(), ts->thread_name);
     pthread_mutex_lock(&ts->lock);
     while (!ts->stop || !tc_list_empty(&ts->all)) {
         uint64_t now_ns = rpc__now_ns();
@@ -80,7 +80,7 @@ static void *timer_main(void *arg) {
     return NULL;
 }
 
-void rpc__timers_start(struct rpc__timers *ts) {
+void rpc__timers_start(struct rpc__timers *ts, const char *thread_name) {
     pthread_condattr_t attr;
     pthread_mutex_init(&ts->lock, NULL);
     pthread_condattr_init(&attr);
@@ -89,6 +89,7 @@ void rpc__timers_start(struct rpc__timers *ts) {
     pthread_condattr_destroy(&attr);
     tc_list_init(&ts->all);
     ts->stop = false;
+    ts->thread_name = thread_name;
     int failed = pthread_create(&ts->thread, NULL, timer_main, ts);
     TC_ASSERT(!failed);
 }

@@ -118,8 +118,18 @@ static uint64_t silence_deadline_ns(const struct rpc_peer *p) {
            (p->config.silence_ms + (lengthened ? p->unused_extra_ms : 0)) * UINT64_C(1000000);
 }
 
-/* Send a heartbeat if one is due, and enforce the receive and connect timeouts. Returns the time of
- * the next check. */
+/* Return why the session must end, or NULL. The caller holds the lock. */
+static const char *find_problem(const struct rpc_peer *p, uint64_t connect_ns, uint64_t now_ns) {
+    const struct rpc__session *s = p->session;
+    if (p->state != RPC_PEER_UP && now_ns >= connect_ns && rpc__session_connecting(s))
+        return "the connection is not established yet";
+    if (p->state == RPC_PEER_UP && rpc__name_check_failed_at(s->name_check) > 0)
+        return "the host name now has a different address";
+    return now_ns >= silence_deadline_ns(p) ? "peer is unresponsive" : NULL;
+}
+
+/* End a session that has a problem, or send a heartbeat if one is due. Returns the time of the next
+ * check. */
 static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     pthread_mutex_lock(&p->lock);
     struct rpc__session *s = p->session;
@@ -129,13 +139,11 @@ static uint64_t watch_session(struct rpc_peer *p, uint64_t now_ns) {
     }
     uint64_t silent_ns = silence_deadline_ns(p);
     uint64_t connect_ns = s->started_ns + (uint64_t)p->config.connect_ms * 1000000U;
-    bool unconnected =
-        p->state != RPC_PEER_UP && now_ns >= connect_ns && rpc__session_connecting(s);
-    if (unconnected || now_ns >= silent_ns) {
+    const char *problem = find_problem(p, connect_ns, now_ns);
+    if (problem) {
         grpc_call *call = rpc__stream_end(&s->stream);
         pthread_mutex_unlock(&p->lock);
-        rpc__cancel(call, GRPC_STATUS_UNAVAILABLE,
-                    unconnected ? "the connection is not established yet" : "peer is unresponsive");
+        rpc__cancel(call, GRPC_STATUS_UNAVAILABLE, problem);
         return UINT64_MAX;
     }
     if (p->state != RPC_PEER_UP) {

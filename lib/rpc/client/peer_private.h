@@ -6,6 +6,7 @@
 #ifndef TC_RPC_PEER_PRIVATE_H
 #define TC_RPC_PEER_PRIVATE_H
 
+#include "rpc/client/name_check_private.h"
 #include "rpc/client/window_private.h"
 #include "rpc/rpc_private.h"
 
@@ -23,6 +24,7 @@ struct rpc__session {
     enum rpc_role role;        /* of the server */
     uint64_t unanswered_count; /* requests and heartbeats, including those that have timed out */
     struct rpc__peer_channel channel;
+    struct rpc__name_check *name_check; /* set before the peer is UP; may be NULL */
     struct rpc__stream stream;
     struct rpc__tag ended;
     grpc_metadata_array trailing;
@@ -44,6 +46,7 @@ struct rpc_peer {
     uint32_t session_number, failures; /* `failures` counts consecutive ones */
     /* A channel that is still connecting, kept for the next attempt; its handle may be NULL. */
     struct rpc__peer_channel unfinished;
+    uint32_t name_failed_at; /* the result of the previous session's name check */
     struct rpc__window window;
     struct rpc__timer timer;
     uint64_t retry_ns, heartbeat_ns; /* times of the next reconnect and heartbeat */

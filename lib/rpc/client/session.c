@@ -67,6 +67,8 @@ static void on_gone(struct rpc__stream *stream) {
     char why[96];
     describe_end(s, why, sizeof why);
     release_channel(s); /* before the next session is scheduled */
+    s->peer->name_failed_at = rpc__name_check_failed_at(s->name_check);
+    rpc__name_check_end(s->name_check);
     rpc__peer_lost(s->peer, s, why);
     grpc_metadata_array_destroy(&s->trailing);
     grpc_slice_unref(s->details);
@@ -105,6 +107,8 @@ static bool handle_hello(struct rpc__session *s, struct rpc_frames *frames) {
     }
     s->greeted = true;
     s->role = rpc__role_of(s->stream.call);
+    s->name_check = rpc__name_check_start(s->peer->rpc, s->peer->target, s->stream.call,
+                                          s->peer->name_failed_at);
     rpc__peer_up(s->peer, s);
     return true;
 }

@@ -1,7 +1,7 @@
 #include "rpc/unary.h"
 #include "base/alloc.h"
+#include "rpc/client/name_check_private.h"
 #include "rpc/region.h"
-#include "rpc/rpc_private.h"
 
 #include <grpc/byte_buffer.h>
 #include <grpc/slice.h>
@@ -23,6 +23,9 @@ struct rpc_channel {
     bool connected;       /* atomic; it has been connected at least once */
     uint32_t tls_version; /* version of the TLS files that it uses, or an older one */
     uint64_t created_ns;
+    char target[RPC_NAME_BYTES_MAX];    /* "" for another region, whose name is not checked */
+    uint32_t name_failed_at;            /* the result of the previous channel's name check */
+    struct rpc__name_check *name_check; /* atomic; NULL until a call has ended */
 };
 
 struct rpc__unary_target {
@@ -53,6 +56,7 @@ struct unary {
 static void shared_unref(struct rpc_channel *s) {
     if (__atomic_fetch_sub(&s->refs, 1, __ATOMIC_ACQ_REL) > 1)
         return;
+    rpc__name_check_end(s->name_check);
     grpc_channel_destroy(s->channel);
     free(s);
 }
@@ -65,6 +69,25 @@ static struct rpc_channel *shared_new(struct rpc *rpc, grpc_channel *channel) {
     s->tls_version = rpc__tls_version(rpc);
     s->created_ns = rpc__now_ns();
     return s;
+}
+
+static struct rpc_channel *shared_to(struct rpc *rpc, const char *target, uint32_t name_failed_at) {
+    struct rpc_channel *s = shared_new(rpc, rpc__channel_new(rpc, target));
+    snprintf(s->target, sizeof s->target, "%s", target);
+    s->name_failed_at = name_failed_at;
+    return s;
+}
+
+/* Only a call shows which address the channel has reached. */
+static void check_name_once(struct rpc_channel *s, grpc_call *call) {
+    struct rpc__name_check *none = NULL;
+    if (s->target[0] == '\0' || __atomic_load_n(&s->name_check, __ATOMIC_RELAXED) != NULL)
+        return;
+    struct rpc__name_check *check =
+        rpc__name_check_start(s->rpc, s->target, call, s->name_failed_at);
+    if (!__atomic_compare_exchange_n(&s->name_check, &none, check, /* weak= */ false,
+                                     __ATOMIC_RELEASE, __ATOMIC_RELAXED))
+        rpc__name_check_end(check);
 }
 
 static struct rpc__unary_target *oldest_target(const struct rpc *rpc) {
@@ -101,7 +124,7 @@ static struct rpc__unary_target *find_target(struct rpc *rpc, const char *name) 
             evict_oldest_target(rpc);
         t = tc_calloc(1, sizeof *t);
         snprintf(t->name, sizeof t->name, "%s", name);
-        t->shared = shared_new(rpc, rpc__channel_new(rpc, name));
+        t->shared = shared_to(rpc, name, /* name_failed_at= */ 0);
         (void)tc_map_put(&rpc->unary_targets_by_name, tc_slice_str(t->name), t);
     }
     t->used_ns = now_ns;
@@ -125,9 +148,12 @@ static struct rpc_channel *find_channel(struct rpc *rpc, const char *target) {
         state != GRPC_CHANNEL_READY && __atomic_load_n(&t->shared->connected, __ATOMIC_RELAXED);
     bool lost_unused = state == GRPC_CHANNEL_IDLE && is_older(t->shared, rpc->connect_wait_ms);
     bool stuck = state == GRPC_CHANNEL_CONNECTING && is_older(t->shared, RPC__HANDSHAKE_TIMEOUT_MS);
-    if (failed || lost || lost_unused || stuck || t->shared->tls_version != rpc__tls_version(rpc)) {
+    const uint32_t name_failed_at =
+        rpc__name_check_failed_at(__atomic_load_n(&t->shared->name_check, __ATOMIC_ACQUIRE));
+    if (failed || lost || lost_unused || stuck || name_failed_at > 0 ||
+        t->shared->tls_version != rpc__tls_version(rpc)) {
         shared_unref(t->shared);
-        t->shared = shared_new(rpc, rpc__channel_new(rpc, target));
+        t->shared = shared_to(rpc, target, name_failed_at);
     }
     return t->shared;
 }
@@ -181,6 +207,7 @@ static tc_err status_err(grpc_status_code status) {
 static void on_done(struct rpc__tag *tag, bool ok) {
     struct unary *u = TC_CONTAINER(tag, struct unary, done);
     (void)ok;
+    check_name_once(u->shared, u->call);
     if (u->status != GRPC_STATUS_OK || u->response == NULL) {
         tc_err err = status_err(u->status);
         if (u->response)

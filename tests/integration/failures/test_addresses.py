@@ -14,6 +14,7 @@ from conftest import BIN, KEY, REGION, SECRET, Cluster, free_base, make_table, w
 from test_console_endpoints import Browser
 
 SERVED_S = 10
+STORAGE = ("storage-a", "storage-b", "storage-c")
 
 
 class ByHand:
@@ -228,38 +229,72 @@ class Swapping(ByName):
 
     turn = 0
 
+    def address(self, node):
+        return f"127.0.0.{60 + ('abc'.index(node[-1]) + self.turn) % 3}"
+
+    def publish_names(self):
+        self.hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{self.address(node)} {node}.internal\n" for node in STORAGE))
+
     def storage(self, node, **_):
         self.shared = getattr(self, "shared", None) or self.port()
-        self.places[node] = f"127.0.0.{60 + ('abc'.index(node[-1]) + self.turn) % 3}"
-        self.hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{a} {n}.internal\n" for n, a in self.places.items()))
-        self.start("storage", node, "--memds", self.rpc["memds-a"], "--rpc-listen", f"{self.places[node]}:{self.shared}",
+        self.start("storage", node, "--memds", self.rpc["memds-a"], "--rpc-listen", f"{self.address(node)}:{self.shared}",
                    "--rpc-advertise", f"{node}.internal:{self.shared}", "--archiver", self.rpc["archiver-a"])  # fmt: skip
         self.rpc[node] = f"{node}.internal:{self.shared}"
 
+    def trade_addresses(self):
+        self.stop(*STORAGE)
+        self.turn += 1
 
-def test_nodes_trade_addresses(tmp_path):
-    """Calls must follow a node to its new address, and not reach the node that has taken over the old one."""
+    def is_scrubbed(self):
+        """Return whether every replica responds to the scrubber."""
+        command = [*self.prefix, BIN / "tercet", "scrub", "--scrubber", self.rpc["scrubber-a"], "--storage", self.rpc["storage-a"]]
+        return subprocess.run(command, capture_output=True).returncode == 0
+
+
+@pytest.fixture
+def swapping(tmp_path):
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
         pytest.skip("mount namespaces are not permitted here")
     c = Swapping(tmp_path)
-
-    def reached():
-        """Return whether every replica responds to the scrubber."""
-        command = [*c.prefix, BIN / "tercet", "scrub", "--scrubber", c.rpc["scrubber-a"], "--storage", c.rpc["storage-a"]]
-        return subprocess.run(command, capture_output=True).returncode == 0
     archive = ["--archive", f"dir:{tmp_path}/archive"]
     try:
+        c.publish_names()
         c.start("archiver", "archiver-a", *archive)
         begin(c)
         c.start("scrubber", "scrubber-a", "--storage", f"{c.rpc['storage-b']},{c.rpc['memds-a']}", *archive)
-        wait_for("all replicas are scrubbed", 40, reached)
-        for c.turn in (1, 2):
-            c.stop("storage-a", "storage-b", "storage-c")
-            for node in ("storage-a", "storage-b", "storage-c"):
-                c.storage(node)
-            wait_for("all replicas are scrubbed at other addresses", 40, reached)
+        wait_for("all replicas are scrubbed", 40, c.is_scrubbed)
+        yield c
     finally:
         end(c)
+
+
+def test_nodes_trade_addresses(swapping):
+    """Calls must follow a node to its new address, and not reach the node that has taken over the old one."""
+    for _ in range(2):
+        swapping.trade_addresses()
+        swapping.publish_names()
+        for node in STORAGE:
+            swapping.storage(node)
+        wait_for("all replicas are scrubbed at other addresses", 40, swapping.is_scrubbed)
+
+
+def test_names_change_after_the_addresses(swapping):
+    """As with a DNS cache, every daemon first connects to the wrong node, which keeps the connection open."""
+    def streams_opened():
+        return swapping.log("storage-a").count(f'event="peer up" target={swapping.rpc["storage-b"]}')
+    db = client(swapping)
+    wait_for_table(db, "things")
+    served(db, 0)
+    swapping.trade_addresses()
+    before = streams_opened()
+    for node in STORAGE:
+        swapping.storage(node)
+    wait_for("streams reach the wrong node", 20, lambda: streams_opened() > before)
+    time.sleep(2)  # autoadmin and the router connect too
+    swapping.publish_names()
+    served(db, 1, seconds=60)
+    wait_for_table(db, "after")
+    wait_for("all replicas are scrubbed at other addresses", 60, swapping.is_scrubbed)
 
 
 def test_a_data_directory_is_locked_by_one_process(hand):

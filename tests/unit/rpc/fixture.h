@@ -103,6 +103,9 @@ void test_idle_stream_is_closed(void **state);
 void test_unused_stream(void **state);
 void test_background_stream(void **state);
 
+/* test_names.c */
+void test_a_stream_ends_only_if_its_name_has_another_address(void **state);
+
 /* test_pause.c */
 void test_an_exchange_takes_two_writes(void **state);
 void test_one_way_frames_pass_a_pause(void **state);
