@@ -109,13 +109,16 @@ static tc_err check_bucket(struct replica *r, bool limited, struct bucket *b) {
 
 /* ---- admission */
 
-tc_err store__admit_read(struct replica *r, bool consistent) {
+tc_err store__admit_unlimited_read(struct replica *r, bool consistent) {
     if (r->state != REPLICA_OK)
         return TC_ENOTLEADER;
     if (consistent)
-        TC_TRY(store__group_may_read(r));
-    else if (!store__staleness_allows_reads(r))
-        return TC_EUNAVAILABLE;
+        return store__group_may_read(r);
+    return store__staleness_allows_reads(r) ? TC_OK : TC_EUNAVAILABLE;
+}
+
+tc_err store__admit_read(struct replica *r, bool consistent) {
+    TC_TRY(store__admit_unlimited_read(r, consistent));
     return check_bucket(r, r->request.limits_reads, &r->request.reads);
 }
 

@@ -19,6 +19,8 @@ TC_MUST_USE tc_err store__admit_route(const struct replica *r, uint64_t epoch, s
 /* Admit a read.
  *   Errors   TC_ENOTLEADER, TC_EUNAVAILABLE (no lease, or too stale), TC_ETHROTTLED */
 TC_MUST_USE tc_err store__admit_read(struct replica *r, bool consistent);
+/* Like store__admit_read, without the throughput limits. */
+TC_MUST_USE tc_err store__admit_unlimited_read(struct replica *r, bool consistent);
 /* Admit a write. The leader needs a lease for this, because reporting a failed condition amounts
  * to a consistent read.
  *   Errors   those of store__admit_read; TC_EBUSY, TC_EFULL */

@@ -202,9 +202,11 @@ static struct tc_slice first_key(const Tercet__Pb__RangeRequest *req) {
     return proto_slice(req->reverse ? req->end : req->start);
 }
 
+/* A client cannot resume a search, so throttling one that is partly done would waste its work. */
 static tc_err admit_range(struct replica *r, const Tercet__Pb__RangeRequest *req) {
     TC_TRY(store__admit_route(r, req->epoch, TC_SLICE_EMPTY));
-    tc_err err = store__admit_read(r, req->consistent);
+    tc_err err = req->search && req->continues ? store__admit_unlimited_read(r, req->consistent)
+                                               : store__admit_read(r, req->consistent);
     if (store__request_is_resumed(r->store))
         return err;
     if (req->search == NULL || err != TC_OK) /* a search is noted when its cost is known */

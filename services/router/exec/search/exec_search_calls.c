@@ -23,6 +23,7 @@ struct search_span {
     struct tc_buf start;
     struct tc_buf end;   /* exclusive; empty: unbounded */
     bool is_at_boundary; /* another partition of the range ends at `start` */
+    bool continues;      /* a partition has searched up to `start`, and ran out of time */
     bool is_probing;     /* the call searches no keys, and only makes the route known */
     struct route_call call;
 };
@@ -175,6 +176,7 @@ static void span_done(struct route_call *c, tc_err err, const ProtobufCMessage *
     } else if (is_inside(span, reached)) {
         tc_buf_set(&span->start, reached);
         span->is_at_boundary = !reply->more;
+        span->continues = reply->more;
         push_span(s, span);
     } else {
         free_span(span);
@@ -204,6 +206,7 @@ static void send_span(struct exec_search *s, struct search_span *span) {
     r->projection = exec__pb(&op->programs.projection);
     r->accepts_position = true;
     r->search = &s->request;
+    r->continues = span->continues;
     exec__route_call(op, &span->call);
 }
 

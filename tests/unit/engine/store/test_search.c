@@ -3,6 +3,7 @@
 #include "search_fixture.h"
 
 #include "core/index/index_vector.h"
+#include "engine/store/request/admit.h"
 #include "engine/store/request/park.h"
 #include "engine/vector/cache.h"
 #include "proto/checksum.h"
@@ -84,6 +85,19 @@ static void expired_search_continues_from_its_position(void **state) {
     search_check(f, reached, ALL);
     assert_int_equal(f->node->store->counters.search_rows_scanned, ALL);
     assert_int_equal(f->node->store->counters.pages_cut_short, 1);
+}
+
+static void continued_search_is_not_throttled(void **state) {
+    struct search_fixture *f = *state;
+    struct replica *r = store__find(f->node->store, GID);
+    f->node->store->options.read_units = 1;
+    store__admit_init(r);
+    store__admit_charge_read(r, 1 << 30, /* consistent= */ true);
+    assert_int_equal(search_wait(f, search_send(f)), TC_ETHROTTLED);
+    const uint64_t used_mu = r->request.use.read_mu;
+    f->req.continues = true;
+    search_check(f, 0, ALL);
+    assert_true(r->request.use.read_mu > used_mu);
 }
 
 /* The second search has passed all codes, but has read none of its candidates. */
@@ -322,6 +336,7 @@ int search_tests(void) {
         TEST(concurrent_searches_share_a_cache_that_is_too_small),
         TEST(another_table_is_served_during_a_search),
         TEST(expired_search_continues_from_its_position),
+        TEST(continued_search_is_not_throttled),
         TEST(expired_search_without_progress_is_rejected),
         TEST(search_without_room_to_pause_is_rejected),
         TEST(writes_update_the_codes),
