@@ -95,7 +95,6 @@ static void start_threads(struct rpc *rpc, uint32_t count) {
         TC_ASSERT(!failed);
     }
     rpc__timers_start(&rpc->timers, "rpc-timer");
-    rpc__timers_start(&rpc->lookups, "rpc-lookup");
 }
 
 static tc_err start_instance(const struct rpc_config *config, const char *region,
@@ -159,7 +158,6 @@ void rpc_stop(struct rpc *rpc) {
     rpc__peers_stop(rpc);
     rpc__unary_stop(rpc);
     rpc__timers_stop(&rpc->timers);
-    rpc__timers_stop(&rpc->lookups);
     rpc__polling_stop(rpc);
     grpc_completion_queue_shutdown(rpc->cq);
     for (uint32_t i = 0; i < rpc->thread_count; i++)

@@ -126,9 +126,8 @@ struct rpc {
     bool any_cluster;
     uint32_t connect_wait_ms;
     struct rpc__timers timers;
-    struct rpc__timers lookups; /* timers that look up a name, and may block each other */
-    struct rpc_stats stats;     /* relaxed atomics */
-    pthread_mutex_t lock;       /* guards the lists below */
+    struct rpc_stats stats; /* relaxed atomics */
+    pthread_mutex_t lock;   /* guards the lists below */
     pthread_cond_t changed;
     struct tc_list servers, peers, unary_calls;
     struct tc_list unary_targets; /* the least recently used first */

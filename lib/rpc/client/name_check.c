@@ -1,6 +1,7 @@
 #include "rpc/client/name_check_private.h"
 
 #include "base/alloc.h"
+#include "base/minmax.h"
 
 #include <arpa/inet.h>
 #include <grpc/support/alloc.h>
@@ -9,7 +10,13 @@
 
 enum {
     FIRST_LOOKUP_MS = 1000,
-    LOOKUPS_MAX = 9,
+    LOOKUPS_NEEDED = 9,
+};
+
+enum lookup_result {
+    LOOKUP_FAILED,
+    LOOKUP_MATCHES,
+    LOOKUP_DIFFERS,
 };
 
 struct ip_address {
@@ -19,7 +26,6 @@ struct ip_address {
 
 struct rpc__name_check {
     int refs; /* atomic; the owner and the timer */
-    struct rpc *rpc;
     struct rpc__timer timer;
     char host[RPC_NAME_BYTES_MAX];
     struct ip_address connected;
@@ -60,31 +66,37 @@ static bool is_same_address(const struct addrinfo *found, const struct ip_addres
 
 /* Only one family is looked up, because gRPC's resolver may know of addresses in the other one that
  * the C library does not, as for localhost. */
-static bool has_only_other_addresses(const char *host, const struct ip_address *address) {
+static enum lookup_result look_up(const char *host, const struct ip_address *address) {
     const struct addrinfo hints = {.ai_family = address->family, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
     if (getaddrinfo(host, NULL, &hints, &list) != 0)
-        return false;
+        return LOOKUP_FAILED;
     const struct addrinfo *found = list;
     while (found != NULL && !is_same_address(found, address))
         found = found->ai_next;
-    const bool is_missing = found == NULL;
+    const enum lookup_result result = found ? LOOKUP_MATCHES : LOOKUP_DIFFERS;
     freeaddrinfo(list);
-    return is_missing;
+    return result;
 }
 
 /* ---- the check */
+
+/* A lookup cannot be canceled, and takes many seconds if DNS is down. The thread therefore lasts as
+ * long as the process, so that no stop waits for it. */
+static struct rpc__timers lookups;
+
+static void start_lookups(void) {
+    rpc__timers_start(&lookups, "rpc-lookup");
+}
 
 static void unref_check(struct rpc__name_check *c) {
     if (__atomic_fetch_sub(&c->refs, 1, __ATOMIC_ACQ_REL) == 1)
         free(c);
 }
 
-/* Returns 0 after the last lookup. */
 static uint64_t next_lookup_ns(const struct rpc__name_check *c) {
-    if (c->lookup_count >= LOOKUPS_MAX)
-        return 0;
-    return rpc__now_ns() + (FIRST_LOOKUP_MS * UINT64_C(1000000) << c->lookup_count);
+    const uint64_t doublings = min_u64(c->lookup_count, LOOKUPS_NEEDED - 1);
+    return rpc__now_ns() + (FIRST_LOOKUP_MS * UINT64_C(1000000) << doublings);
 }
 
 static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
@@ -93,30 +105,33 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     if (__atomic_load_n(&c->is_ended, __ATOMIC_RELAXED))
         return 0;
     c->lookup_count++;
-    if (!has_only_other_addresses(c->host, &c->connected))
-        return next_lookup_ns(c);
-    __atomic_store_n(&c->failed_at, c->lookup_count, __ATOMIC_RELAXED);
-    return 0;
+    const enum lookup_result result = look_up(c->host, &c->connected);
+    if (result == LOOKUP_DIFFERS) {
+        __atomic_store_n(&c->failed_at, c->lookup_count, __ATOMIC_RELAXED);
+        return 0;
+    }
+    return result == LOOKUP_MATCHES && c->lookup_count >= LOOKUPS_NEEDED ? 0 : next_lookup_ns(c);
 }
 
 static void forget_timer(struct rpc__timer *t) {
     unref_check(TC_CONTAINER(t, struct rpc__name_check, timer));
 }
 
-struct rpc__name_check *rpc__name_check_start(struct rpc *rpc, const char *target, grpc_call *call,
+struct rpc__name_check *rpc__name_check_start(const char *target, grpc_call *call,
                                               uint32_t lookup_count) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     struct ip_address connected = {0};
-    if (!rpc__target_has_name(target) || lookup_count >= LOOKUPS_MAX ||
+    if (!rpc__target_has_name(target) || lookup_count >= LOOKUPS_NEEDED ||
         !find_peer(call, &connected))
         return NULL;
+    pthread_once(&once, start_lookups);
     struct rpc__name_check *c = tc_calloc(1, sizeof *c);
     *c = (struct rpc__name_check){.refs = 2,
-                                  .rpc = rpc,
                                   .timer = {.fn = on_timer, .forget = forget_timer},
                                   .connected = connected,
                                   .lookup_count = lookup_count};
     snprintf(c->host, sizeof c->host, "%.*s", (int)(strrchr(target, ':') - target), target);
-    rpc__timer_add(&rpc->lookups, &c->timer, next_lookup_ns(c));
+    rpc__timer_add(&lookups, &c->timer, next_lookup_ns(c));
     return c;
 }
 
@@ -128,6 +143,6 @@ void rpc__name_check_end(struct rpc__name_check *check) {
     if (check == NULL)
         return;
     __atomic_store_n(&check->is_ended, true, __ATOMIC_RELAXED);
-    rpc__timer_sooner(&check->rpc->lookups, &check->timer, 0);
+    rpc__timer_sooner(&lookups, &check->timer, 0);
     unref_check(check);
 }

@@ -6,7 +6,8 @@
  *
  * A check looks the name up again a second after connecting, and then at doubling intervals for
  * about eight minutes. It fails if the name has addresses and the connection's is not among them.
- * The owner polls the check, and replaces the connection. A failed lookup proves nothing.
+ * The owner polls the check, and replaces the connection. A failed lookup proves nothing, so
+ * the last one is repeated until it has a result.
  *
  * The check of the replacement continues with the remaining lookups. A name whose results keep
  * changing therefore ends only a few connections.
@@ -20,7 +21,7 @@ struct rpc__name_check;
 
 /* Check the connection that `call` uses, skipping the first `lookup_count` lookups. Returns NULL if
  * the target is an IP address, the call has not reached a server, or no lookups remain. */
-struct rpc__name_check *rpc__name_check_start(struct rpc *rpc, const char *target, grpc_call *call,
+struct rpc__name_check *rpc__name_check_start(const char *target, grpc_call *call,
                                               uint32_t lookup_count);
 /* Return the number of the lookup at which the check failed, counting from 1. Returns 0 if it has
  * not failed, or is NULL. */

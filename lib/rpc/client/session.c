@@ -107,8 +107,7 @@ static bool handle_hello(struct rpc__session *s, struct rpc_frames *frames) {
     }
     s->greeted = true;
     s->role = rpc__role_of(s->stream.call);
-    s->name_check = rpc__name_check_start(s->peer->rpc, s->peer->target, s->stream.call,
-                                          s->peer->name_failed_at);
+    s->name_check = rpc__name_check_start(s->peer->target, s->stream.call, s->peer->name_failed_at);
     rpc__peer_up(s->peer, s);
     return true;
 }

@@ -83,8 +83,7 @@ static void check_name_once(struct rpc_channel *s, grpc_call *call) {
     struct rpc__name_check *none = NULL;
     if (s->target[0] == '\0' || __atomic_load_n(&s->name_check, __ATOMIC_RELAXED) != NULL)
         return;
-    struct rpc__name_check *check =
-        rpc__name_check_start(s->rpc, s->target, call, s->name_failed_at);
+    struct rpc__name_check *check = rpc__name_check_start(s->target, call, s->name_failed_at);
     if (!__atomic_compare_exchange_n(&s->name_check, &none, check, /* weak= */ false,
                                      __ATOMIC_RELEASE, __ATOMIC_RELAXED))
         rpc__name_check_end(check);

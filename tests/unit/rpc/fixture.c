@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-static void gate_init(struct gate *g) {
+void gate_init(struct gate *g) {
     pthread_condattr_t attr;
     pthread_mutex_init(&g->lock, NULL);
     pthread_condattr_init(&attr);

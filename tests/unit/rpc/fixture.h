@@ -73,6 +73,7 @@ void tally_init(struct tally *t);
 void tally_done(void *user, const struct rpc_reply *reply);
 void tally_frames(void *user, struct rpc_peer *peer, struct rpc_frames *frames);
 void tally_state(void *user, struct rpc_peer *peer, enum rpc_peer_state state);
+void gate_init(struct gate *g);
 /* Wait until *value >= least under the gate; fails the test after FIXTURE_WAIT_MS. */
 void gate_wait(struct gate *g, const int *value, int least);
 int gate_read(struct gate *g, const int *value);
@@ -105,6 +106,7 @@ void test_background_stream(void **state);
 
 /* test_names.c */
 void test_a_stream_ends_only_if_its_name_has_another_address(void **state);
+void test_a_stop_does_not_wait_for_a_lookup(void **state);
 
 /* test_pause.c */
 void test_an_exchange_takes_two_writes(void **state);
