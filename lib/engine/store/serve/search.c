@@ -81,15 +81,20 @@ static tc_err run_slice(struct search_op *op) {
 
 /* ---- responding */
 
+static uint64_t cost_bytes(const struct search_op *op) {
+    const struct vector_work *w = &op->search.work;
+    const uint64_t code_bytes =
+        w->codes * vector_code_bytes(&op->r->serve.codes->shape) + w->cells * sizeof(uint64_t);
+    return code_bytes / CODE_BYTES_PER_BYTE + w->row_bytes / ROW_BYTES_PER_BYTE;
+}
+
 /* A split halves the cost of a long search, so its load counts for a key somewhere in its range. A
  * short search would cost both halves as much as it costs now. */
 static void charge(const struct search_op *op) {
     const struct vector_work *w = &op->search.work;
     const struct vector_hits *hits = &op->search.hits;
     struct store_counters *counters = &op->r->store->counters;
-    const uint64_t code_bytes =
-        w->codes * vector_code_bytes(&op->r->serve.codes->shape) + w->cells * sizeof(uint64_t);
-    const uint64_t bytes = code_bytes / CODE_BYTES_PER_BYTE + w->row_bytes / ROW_BYTES_PER_BYTE;
+    const uint64_t bytes = cost_bytes(op);
     const bool is_divisible = hits->count > 0 && bytes >= DIVISIBLE_BYTES_MIN &&
                               w->codes + w->scanned > VECTOR_BLOCK_ROWS_MAX + w->rescored;
     store__admit_charge_read(op->r, bytes, /* consistent= */ false);
@@ -115,7 +120,9 @@ static void respond_hits(struct search_op *op, uint64_t token, bool is_complete)
     store__reply(op->r->store, token, TC_OK, &reply.base);
 }
 
-static void reject_busy(struct store *s, uint64_t token) {
+static void reject_busy(const struct search_op *op, uint64_t token) {
+    struct store *s = op->r->store;
+    store__admit_charge_read(op->r, cost_bytes(op), /* consistent= */ false);
     s->counters.refused_cold++;
     store__reply(s, token, TC_EBUSY, NULL);
 }
@@ -136,7 +143,7 @@ static bool has_progressed(const struct search_op *op) {
 
 static void expire_search(struct store *s, uint64_t token, void *state) {
     if (!has_progressed(state)) {
-        reject_busy(s, token);
+        reject_busy(state, token);
         return;
     }
     s->counters.pages_cut_short++;
@@ -165,7 +172,7 @@ static bool continue_search(struct search_op *op, uint64_t token) {
     } else if (err != TC_OK && err != TC_EPENDING) {
         store__respond_redirect(s, token, TC_EUNAVAILABLE, op->r, /* is_range= */ true);
     } else if (!reserve_room(op)) {
-        reject_busy(s, token);
+        reject_busy(op, token);
     } else {
         const struct store_continuation next = {
             .run = resume_search, .expire = expire_search, .drop = drop_search, .state = op};
