@@ -32,6 +32,11 @@ int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo
     return __real_getaddrinfo(number == DIFFERS ? "127.0.0.9" : "127.0.0.1", port, hints, ret);
 }
 
+/* c-ares 1.18 leaks a copy of the name when it resolves localhost. */
+const char *__lsan_default_suppressions(void) {
+    return "leak:libcares.so";
+}
+
 static void init_gate(void) {
     gate_init(&gate);
 }
