@@ -207,7 +207,9 @@ void exec__storage_error(struct exec_op *op, tc_err err, const char *message) {
         exec__fail(op, API_SERVICE_UNAVAILABLE,
                    "The partition cannot be reached now; the request was not applied");
     } else {
-        exec__fail(op, API_INTERNAL_SERVER_ERROR, "The outcome of the request is unknown (%s)",
+        exec__fail(op, API_INTERNAL_SERVER_ERROR,
+                   "The request could not be completed (%s). If it makes a change, that change "
+                   "may have been applied",
                    tc_err_name(err));
     }
 }

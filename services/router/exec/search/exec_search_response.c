@@ -92,9 +92,6 @@ static void fail_search(struct exec_search *s, tc_err err) {
                         &(struct exec_throttle){.index = s->index.descriptor, .partition = true});
     else if (err == TC_ENOMEM)
         exec__fail(s->op, API_SERVICE_UNAVAILABLE, API_NO_MEMORY_TEXT);
-    else if (err == TC_EUNKNOWN)
-        exec__fail(s->op, API_INTERNAL_SERVER_ERROR,
-                   "The search could not be completed. Retry the request");
     else
         exec__storage_error(s->op, err, NULL);
 }
