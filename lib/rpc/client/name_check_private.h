@@ -17,6 +17,8 @@
 
 #include "rpc/rpc_private.h"
 
+#define RPC__NAME_CHECK_FAILED_TEXT "the host name now has a different address"
+
 struct rpc__name_check;
 
 /* Check the connection that `call` uses, skipping the first `lookup_count` lookups. Returns NULL if

@@ -124,7 +124,7 @@ static const char *find_problem(const struct rpc_peer *p, uint64_t connect_ns, u
     if (p->state != RPC_PEER_UP && now_ns >= connect_ns && rpc__session_connecting(s))
         return "the connection is not established yet";
     if (p->state == RPC_PEER_UP && rpc__name_check_failed_at(s->name_check) > 0)
-        return "the host name now has a different address";
+        return RPC__NAME_CHECK_FAILED_TEXT;
     return now_ns >= silence_deadline_ns(p) ? "peer is unresponsive" : NULL;
 }
 

@@ -139,7 +139,7 @@ static bool is_older(const struct rpc_channel *s, uint32_t ms) {
  * state. A failed channel keeps failing until its own backoff ends, and a disconnected one
  * reconnects to its cached address, which may now belong to another node. The caller holds
  * rpc->lock. */
-static struct rpc_channel *find_channel(struct rpc *rpc, const char *target) {
+static struct rpc_channel *find_channel(struct rpc *rpc, const char *target, bool *ret_has_moved) {
     struct rpc__unary_target *t = find_target(rpc, target);
     grpc_connectivity_state state = grpc_channel_check_connectivity_state(t->shared->channel, 0);
     bool failed = state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN;
@@ -149,7 +149,8 @@ static struct rpc_channel *find_channel(struct rpc *rpc, const char *target) {
     bool stuck = state == GRPC_CHANNEL_CONNECTING && is_older(t->shared, RPC__HANDSHAKE_TIMEOUT_MS);
     const uint32_t name_failed_at =
         rpc__name_check_failed_at(__atomic_load_n(&t->shared->name_check, __ATOMIC_ACQUIRE));
-    if (failed || lost || lost_unused || stuck || name_failed_at > 0 ||
+    *ret_has_moved = name_failed_at > 0;
+    if (failed || lost || lost_unused || stuck || *ret_has_moved ||
         t->shared->tls_version != rpc__tls_version(rpc)) {
         shared_unref(t->shared);
         t->shared = shared_to(rpc, target, name_failed_at);
@@ -305,17 +306,21 @@ static void set_request(struct unary *u, struct tc_slice payload) {
 
 static tc_err register_call(struct unary *u, struct rpc_channel *channel, const char *target) {
     struct rpc *rpc = u->rpc;
+    bool has_moved = false;
     pthread_mutex_lock(&rpc->lock);
     const size_t calls_max = channel ? (size_t)RPC_REGION_CALLS_MAX : RPC_UNARY_CALLS_MAX;
     bool room = rpc->unary_call_count < calls_max;
     tc_err err = rpc->stopping ? TC_ECLOSED : room ? TC_OK : TC_EBUSY;
     if (err == TC_OK) {
-        u->shared = channel ? channel : find_channel(rpc, target);
+        u->shared = channel ? channel : find_channel(rpc, target, &has_moved);
         __atomic_fetch_add(&u->shared->refs, 1, __ATOMIC_RELAXED);
         rpc->unary_call_count++;
         tc_list_push_back(&rpc->unary_calls, &u->link);
     }
     pthread_mutex_unlock(&rpc->lock);
+    if (has_moved)
+        rpc__log(rpc, TC_EUNAVAILABLE, "reconnecting: target=%s why=\"%s\"", target,
+                 RPC__NAME_CHECK_FAILED_TEXT);
     return err;
 }
 

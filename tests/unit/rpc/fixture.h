@@ -106,6 +106,7 @@ void test_background_stream(void **state);
 
 /* test_names.c */
 void test_a_stream_ends_only_if_its_name_has_another_address(void **state);
+void test_calls_reconnect_if_their_name_has_another_address(void **state);
 void test_a_stop_does_not_wait_for_a_lookup(void **state);
 
 /* test_pause.c */

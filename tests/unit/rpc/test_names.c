@@ -4,10 +4,12 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     FAILS = 1, /* numbers of lookups; the others confirm the address */
     DIFFERS = 3,
+    CALL_PERIOD_MS = 50,
 };
 
 static struct gate gate;
@@ -72,6 +74,32 @@ void test_a_stream_ends_only_if_its_name_has_another_address(void **state) {
     struct node *server = node_start(&(struct node_options){.node = "server"});
     struct node *client = connect_by_name(server);
     gate_wait(&server->gate, &server->opened, 2);
+    assert_true(gate_read(&gate, &lookup_count) >= DIFFERS);
+    node_stop(client);
+    node_stop(server);
+}
+
+static tc_err call_echo(struct node *client, const char *target) {
+    struct tc_buf out = {0};
+    const tc_err err = rpc_unary_wait(client->rpc, target, "/tercet.Test/Echo", TC_SLICE_EMPTY,
+                                      FIXTURE_WAIT_MS, &out);
+    tc_buf_deinit(&out);
+    return err;
+}
+
+void test_calls_reconnect_if_their_name_has_another_address(void **state) {
+    char target[32];
+    (void)state;
+    reset_lookups(/* hang= */ false);
+    struct node *server = node_start(&(struct node_options){.node = "server"});
+    struct node *client = node_start(&(struct node_options){.node = "client"});
+    node_serve(server, NULL, 0);
+    snprintf(target, sizeof target, "localhost:%u", rpc_server_port(server->server));
+    for (int ms = 0; !node_logged(client, "has a different address"); ms += CALL_PERIOD_MS) {
+        assert_true(ms < FIXTURE_WAIT_MS);
+        assert_int_equal(call_echo(client, target), TC_OK);
+        usleep(CALL_PERIOD_MS * 1000);
+    }
     assert_true(gate_read(&gate, &lookup_count) >= DIFFERS);
     node_stop(client);
     node_stop(server);

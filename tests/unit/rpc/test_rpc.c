@@ -478,6 +478,7 @@ int main(void) {
         cmocka_unit_test(test_slow_handshake_of_a_call),
         cmocka_unit_test(test_slow_handshake_of_a_peer),
         cmocka_unit_test(test_a_stream_ends_only_if_its_name_has_another_address),
+        cmocka_unit_test(test_calls_reconnect_if_their_name_has_another_address),
         cmocka_unit_test(test_a_stop_does_not_wait_for_a_lookup),
         cmocka_unit_test(test_poll_echo),
         cmocka_unit_test(test_poll_blocking_calls),
