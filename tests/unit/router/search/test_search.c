@@ -44,8 +44,9 @@ static struct {
     struct tc_prng prng;
     struct route_call *calls[CALLS_MAX];
     size_t running, running_max, served, responses;
-    uint8_t searched[ROWS];   /* how often */
-    bool is_cached[ROWS + 1]; /* by the end of the partition */
+    uint8_t searched[ROWS];       /* how often */
+    bool is_stopped_at[ROWS + 1]; /* a partial reply has ended before the row */
+    bool is_cached[ROWS + 1];     /* by the end of the partition */
 } world;
 
 /* Return the first row that is not before the key. */
@@ -137,6 +138,8 @@ static void serve(struct route_call *c) {
     unsigned to = (unsigned)min_u64(end, r->end.len ? row_at(proto_slice(r->end)) : ROWS);
     reply.more = world.is.rows == 0 && to > from + 1 && tc_prng_u64(&world.prng) % 4 == 0;
     to = reply.more ? (from + to) / 2 : to;
+    assert_int_equal(r->continues, world.is_stopped_at[from]);
+    world.is_stopped_at[to] |= reply.more;
     for (unsigned row = from; row < to; row++)
         world.searched[row]++;
     world.is_cached[end] = true;
