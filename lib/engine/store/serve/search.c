@@ -100,7 +100,6 @@ static void charge(const struct search_op *op) {
     store__admit_charge_read(op->r, bytes, /* consistent= */ false);
     store__load_note(op->r, is_divisible ? proto_slice(hits->at[0]->key) : tc_buf_slice(&op->start),
                      TC_OK);
-    counters->searches++;
     counters->search_codes += w->codes;
     counters->search_rows_scanned += w->scanned;
     counters->search_rows_rescored += w->rescored;
@@ -117,12 +116,13 @@ static void respond_hits(struct search_op *op, uint64_t token, bool is_complete)
     if (reply.more)
         reply.position = proto_bytes(tc_buf_slice(&op->search.settled));
     charge(op);
+    op->r->store->counters.searches++;
     store__reply(op->r->store, token, TC_OK, &reply.base);
 }
 
 static void reject_busy(const struct search_op *op, uint64_t token) {
     struct store *s = op->r->store;
-    store__admit_charge_read(op->r, cost_bytes(op), /* consistent= */ false);
+    charge(op);
     s->counters.refused_cold++;
     store__reply(s, token, TC_EBUSY, NULL);
 }

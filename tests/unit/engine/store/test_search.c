@@ -115,10 +115,14 @@ static void expired_search_without_progress_is_rejected(void **state) {
 static void search_without_room_to_pause_is_rejected(void **state) {
     struct search_fixture *f = *state;
     const struct replica *r = store__find(f->node->store, GID);
+    search_check(f, 0, ALL); /* builds the codes */
     const uint64_t used_mu = r->request.use.read_mu;
+    const struct store_counters before = r->store->counters, *now = &r->store->counters;
     f->node->store->serve.search_bytes += SIZE_MAX / 2;
     assert_int_equal(search_wait(f, search_send(f)), TC_EBUSY);
     assert_true(r->request.use.read_mu > used_mu);
+    assert_true(now->search_codes > before.search_codes);
+    assert_int_equal(now->searches, before.searches);
     f->node->store->serve.search_bytes -= SIZE_MAX / 2;
     search_check(f, 0, ALL);
 }
