@@ -29,7 +29,8 @@ struct rpc__name_check {
     struct rpc__timer timer;
     char host[RPC_NAME_BYTES_MAX];
     struct ip_address connected;
-    uint32_t lookup_count;
+    uint32_t lookup_count; /* those that had a result */
+    uint32_t failure_count;
     uint32_t failed_at; /* atomic */
     bool is_ended;      /* atomic */
 };
@@ -95,7 +96,7 @@ static void unref_check(struct rpc__name_check *c) {
 }
 
 static uint64_t next_lookup_ns(const struct rpc__name_check *c) {
-    const uint64_t doublings = min_u64(c->lookup_count, LOOKUPS_NEEDED - 1);
+    const uint64_t doublings = min_u64(c->lookup_count + c->failure_count, LOOKUPS_NEEDED - 1);
     return rpc__now_ns() + (FIRST_LOOKUP_MS * UINT64_C(1000000) << doublings);
 }
 
@@ -104,13 +105,16 @@ static uint64_t on_timer(struct rpc__timer *t, uint64_t now_ns) {
     (void)now_ns;
     if (__atomic_load_n(&c->is_ended, __ATOMIC_RELAXED))
         return 0;
-    c->lookup_count++;
     const enum lookup_result result = look_up(c->host, &c->connected);
+    if (result == LOOKUP_FAILED)
+        c->failure_count++;
+    else
+        c->lookup_count++;
     if (result == LOOKUP_DIFFERS) {
         __atomic_store_n(&c->failed_at, c->lookup_count, __ATOMIC_RELAXED);
         return 0;
     }
-    return result == LOOKUP_MATCHES && c->lookup_count >= LOOKUPS_NEEDED ? 0 : next_lookup_ns(c);
+    return c->lookup_count >= LOOKUPS_NEEDED ? 0 : next_lookup_ns(c);
 }
 
 static void forget_timer(struct rpc__timer *t) {

@@ -7,7 +7,7 @@
  * A check looks the name up again a second after connecting, and then at doubling intervals for
  * about eight minutes. It fails if the name has addresses and the connection's is not among them.
  * The owner polls the check, and replaces the connection. A failed lookup proves nothing, so
- * the last one is repeated until it has a result.
+ * it does not count, and the check lasts longer.
  *
  * The check of the replacement continues with the remaining lookups. A name whose results keep
  * changing therefore ends only a few connections.
