@@ -4,7 +4,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+#include <time.h>
 
 enum {
     FAILS = 1, /* numbers of lookups; the others confirm the address */
@@ -98,7 +98,7 @@ void test_calls_reconnect_if_their_name_has_another_address(void **state) {
     for (int ms = 0; !node_logged(client, "has a different address"); ms += CALL_PERIOD_MS) {
         assert_true(ms < FIXTURE_WAIT_MS);
         assert_int_equal(call_echo(client, target), TC_OK);
-        usleep(CALL_PERIOD_MS * 1000);
+        nanosleep(&(struct timespec){.tv_nsec = CALL_PERIOD_MS * 1000000L}, NULL);
     }
     assert_true(gate_read(&gate, &lookup_count) >= DIFFERS);
     node_stop(client);
