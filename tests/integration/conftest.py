@@ -23,6 +23,8 @@ BIN = pathlib.Path(os.environ["TERCET_BIN"])
 KEY, SECRET, REGION = "tercet", "tercet-local-secret", "us-east-1"
 # A test that replaces a program's environment must keep these, or a sanitizer's report is lost.
 SANITIZER_ENV = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+# `tercet upgrade` rolls back if the canaries become slow, which they do when another test keeps the shared disk busy.
+NO_SYNC_ENV = {"TERCET_TEMPORARY_DATA": "true"}
 # The zone whose daemons are killed as soon as a cluster has started. Only zone c has no daemon of which there is just one.
 DOWN_ZONE = "c" if os.environ.get("TERCET_TEST_ZONE_DOWN") == "1" else None
 
@@ -319,6 +321,14 @@ def old_split(cluster):
 def own_cluster(request):
     """For tests that kill daemons and damage disks."""
     for cluster in start(request):
+        cluster.wait_for_directory()
+        yield cluster
+
+
+@pytest.fixture
+def unsynced_cluster(request):
+    """For tests that run `tercet upgrade`: its latency does not depend on the disk."""
+    for cluster in start(request, env=NO_SYNC_ENV):
         cluster.wait_for_directory()
         yield cluster
 

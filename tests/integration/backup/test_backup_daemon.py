@@ -10,7 +10,7 @@ import threading
 
 import pytest
 
-from conftest import BIN, Cluster, free_base, make_table, start, wait_for
+from conftest import BIN, NO_SYNC_ENV, Cluster, free_base, make_table, start, wait_for
 from s3.faults import Plan
 from s3.mock_s3 import BUCKET, KEY_ID, SECRET, MockS3
 from test_backup_api import creation, switch
@@ -162,7 +162,7 @@ def test_jobs_wait_for_a_daemon_that_is_down(cluster, db):
 def test_the_scrubber_runs_jobs_until_the_daemon_is_added(tmp_path):
     """Start from the data of a release that has no tercet-backup, at first with only the daemons of that release."""
     unpack("3817545", tmp_path)
-    cluster = Cluster(tmp_path, free_base())
+    cluster = Cluster(tmp_path, free_base(), NO_SYNC_ENV)
     conf = tmp_path / "cluster.conf"
     conf.write_text("".join(f"port = {cluster.port}\n" if line.startswith("port") else line for line in conf.read_text().splitlines(keepends=True)))
     (tmp_path / "run").mkdir(exist_ok=True)

@@ -7,7 +7,7 @@ import tempfile
 
 import pytest
 
-from conftest import BIN
+from conftest import BIN, NO_SYNC_ENV
 
 SPACES = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
@@ -26,7 +26,8 @@ def test_machines(what):
         pytest.skip("network namespaces are not permitted here")
     with tempfile.TemporaryDirectory(prefix="tercet-test-") as work:
         script = pathlib.Path(__file__).parents[1] / "machines.py"
-        done = subprocess.run([*SPACES, sys.executable, script, BIN, work, what], capture_output=True, text=True, timeout=300)
+        env = os.environ | (NO_SYNC_ENV if what == "upgrade" else {})
+        done = subprocess.run([*SPACES, sys.executable, script, BIN, work, what], capture_output=True, text=True, timeout=300, env=env)
         logs = "".join(f"\n== {p}\n{p.read_text()[-1500:]}" for p in sorted(pathlib.Path(work).glob("*/*.log"))) if done.returncode else ""
         assert done.returncode == 0, done.stdout + done.stderr + logs
         assert "every item is there" in done.stdout

@@ -232,7 +232,9 @@ def test_up_says_which_port_is_taken(cluster, tmp_path):
     assert all(d["running"] for d in cluster.ps()), "the first cluster was harmed"
 
 
-def test_the_console_is_left_out_while_its_port_is_taken(cluster):
+def test_the_console_is_left_out_while_its_port_is_taken(unsynced_cluster):
+    cluster = unsynced_cluster
+
     def upgrade():
         cluster.tercet("upgrade", "run", "--data", cluster.data, "--only", "console", "--watch", "1")
 

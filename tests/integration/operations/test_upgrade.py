@@ -58,25 +58,25 @@ class Writer(threading.Thread):
         self.join()
 
 
-def test_daemons_are_replaced_while_an_application_writes(own_cluster, tmp_path):
-    make_table(own_cluster.client(), "kept")
+def test_daemons_are_replaced_while_an_application_writes(unsynced_cluster, tmp_path):
+    make_table(unsynced_cluster.client(), "kept")
     new = programs(tmp_path / "new")
-    with Writer(own_cluster) as writer:
-        done = upgrade(own_cluster, "--to", str(new), "--only", "storage,router,autoadmin-a")
+    with Writer(unsynced_cluster) as writer:
+        done = upgrade(unsynced_cluster, "--to", str(new), "--only", "storage,router,autoadmin-a")
     assert "A rollback remains possible" in done and "none has changed its version" in done
-    assert {node for node, folder in folders(own_cluster).items() if folder == new} == {
+    assert {node for node, folder in folders(unsynced_cluster).items() if folder == new} == {
         "storage-a", "storage-b", "storage-c", "router-a", "router-b", "autoadmin-a"}
     assert writer.written > 100
-    assert own_cluster.client().scan(TableName="kept", Select="COUNT", ConsistentRead=True)["Count"] == writer.written
-    status = own_cluster.tercet("upgrade", "status", "--data", own_cluster.data).stdout
-    version = own_cluster.tercet("--version").stdout.split()[1]
+    assert unsynced_cluster.client().scan(TableName="kept", Select="COUNT", ConsistentRead=True)["Count"] == writer.written
+    status = unsynced_cluster.tercet("upgrade", "status", "--data", unsynced_cluster.data).stdout
+    version = unsynced_cluster.tercet("--version").stdout.split()[1]
     assert len(re.findall(rf"storage-[abc] .* {re.escape(version)} ", status)) == 3, status
 
 
 def slow(tmp_path):
     page = Control(tmp_path / "page")
     page.slow(150, 1.0)
-    return {"storage": f"LD_PRELOAD={PRELOADED}/chaos_shim.so TERCET_CHAOS_CONTROL={page.path}"}, "canaries"
+    return {"storage": f"TERCET_TEMPORARY_DATA=false LD_PRELOAD={PRELOADED}/chaos_shim.so TERCET_CHAOS_CONTROL={page.path}"}, "canaries"
 
 
 def wrong(_):
@@ -88,18 +88,18 @@ def ending(_):
 
 
 @pytest.mark.parametrize("how", [slow, wrong, ending])
-def test_a_broken_version_is_rolled_back(own_cluster, tmp_path, how):
+def test_a_broken_version_is_rolled_back(unsynced_cluster, tmp_path, how):
     broken, why = how(tmp_path)
-    before = folders(own_cluster)
+    before = folders(unsynced_cluster)
     # Long enough for a few dozen canary probes.
-    done = upgrade(own_cluster, "--to", str(programs(tmp_path / "new", **broken)), "--only", ",".join(broken), watch=3)
+    done = upgrade(unsynced_cluster, "--to", str(programs(tmp_path / "new", **broken)), "--only", ",".join(broken), watch=3)
     assert why in done and "The cluster runs its old version again" in done, done
-    assert folders(own_cluster) == before
+    assert folders(unsynced_cluster) == before
 
 
-def test_a_script_gets_the_same_decision(own_cluster):
+def test_a_script_gets_the_same_decision(unsynced_cluster):
     def step(*args):
-        return own_cluster.tercet("upgrade", *args, "--data", own_cluster.data, check=False)
+        return unsynced_cluster.tercet("upgrade", *args, "--data", unsynced_cluster.data, check=False)
     baseline = step("baseline", "--watch", "3").stdout.strip()
     done = step("check", "--baseline", baseline)
     assert done.returncode == 0 and int(done.stdout.split()[0]) > 0, done
