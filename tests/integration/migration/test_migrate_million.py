@@ -3,10 +3,10 @@ import subprocess
 
 import pytest
 
-from conftest import BIN, start
+from conftest import BIN, SANITIZER_ENV, start
 from migration import Migration, create, sides
 
-ITEMS = 1_000_000
+ITEMS = 100_000 if SANITIZER_ENV else 1_000_000  # a million take 45 minutes under ASan
 LIMIT = 3600  # seconds
 
 
@@ -29,8 +29,8 @@ def test_three_differences_among_a_million(unthrottled, tmp_path):
             subprocess.run([BIN / "tercet", "import", rows, "--table", table, "--endpoint", unthrottled.endpoints[0]],
                            cwd=tmp_path, env=migration.env, check=True, timeout=LIMIT)
             assert db.describe_table(TableName=table)["Table"]["ItemCount"] == ITEMS
-        db.put_item(TableName="copy", Item=key(314159) | {"n": {"N": "314159.0000000000000000000000000000001"}})
+        db.put_item(TableName="copy", Item=key(31415) | {"n": {"N": "31415.00000000000000000000000000000001"}})
         db.delete_item(TableName="copy", Key=key(ITEMS - 1))
         db.put_item(TableName="copy", Item=key(ITEMS) | {"n": {"N": str(ITEMS)}})
         verify = migration.run("verify", "original=copy", *sides(unthrottled, unthrottled), "--read-units", "0", code=1, seconds=LIMIT)
-        assert sorted(verify.findings) == [("changed", "original", key(314159)), ("extra", "original", key(ITEMS)), ("missing", "original", key(ITEMS - 1))]
+        assert sorted(verify.findings) == [("changed", "original", key(31415)), ("extra", "original", key(ITEMS)), ("missing", "original", key(ITEMS - 1))]
